@@ -42,16 +42,19 @@ export function compileLongArrayComparison(
     strict: false,
     binary: compare,
     evaluate([value = null, array = null], context) {
-      if (array !== null) spendPatience((itemsOf(array).length * ticksOf(value)) / ticksPerStep);
+      const stepsForEach = ticksOf(value) / ticksPerStep + stepsPerPattern;
+      if (array !== null) spendPatience(itemsOf(array).length * stepsForEach);
       return compare(value, array, context);
     },
     steps: (values, context) => comparisonSteps(expression, sizes, values, context),
   };
-  return compileLongCall(whole, sizes, args, callTicks);
+  return compileLongCall(whole, { ...sizes, countsParts: "outer" }, args, callTicks);
 }
 
 /** A text of so many ticks is searched in the time of one step of patience. */
 const ticksPerStep = 2;
+/** To make a matcher of an item takes some 2 µs. */
+const stepsPerPattern = 100;
 
 function itemsOf(array: Datum): Row {
   assert(array instanceof SqlArray, "ANY and ALL take an array");

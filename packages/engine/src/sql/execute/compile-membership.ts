@@ -122,7 +122,7 @@ function asItem(value: Datum, { elementTypeOid }: SqlArray): Datum {
   return typeof value === "bigint" && isNarrow ? Number(value) : value;
 }
 
-/** An operand of `&&`, or the outer one of `@>` or `<@`, that is the same for all rows. A long one gets its set before the call would make it in one go. */
+/** An array beside `&&` or `?|`, or the outer one of `@>` or `<@`, that is the same for all rows. A long one gets its set before the call would make it in one go. */
 export function compileSetOperand(
   { fn, args }: Call,
   place: number,
@@ -130,7 +130,8 @@ export function compileSetOperand(
   argument: Evaluator,
 ): Evaluator {
   const array = args[place];
-  const isLookedUp = fn.name === "&&" || fn.name === (place === 0 ? "@>" : "<@");
+  const isLookedUp =
+    fn.name === "&&" || fn.name === "?|" || fn.name === (place === 0 ? "@>" : "<@");
   if (!isLookedUp || array?.result.type.category !== "A" || !mayBeLongAndFixed(array))
     return argument;
   compiler.noteLongCall?.();

@@ -61,6 +61,9 @@ test.each([
   ["tags && $1", "10"],
   ["tags <@ $1", "9"],
   ["$1 @> ARRAY[id]", "7"],
+  ["doc ?| $1", "9"],
+  ["to_jsonb(tags) ?| $1", "10"],
+  ["to_jsonb(v) ?| $1", "7"],
 ])("others get their turn while the set for %s is made", async (condition, count) => {
   const steps = ItemSet.steps.bind(ItemSet);
   const turnCounts: number[] = [];
@@ -116,3 +119,24 @@ test("a long array of a wider type finds no key that it only has the low bits of
   const query = "SELECT id FROM t WHERE id = ANY ($1::bigint[])";
   expect(await withValues(query, `'{${items}}'`)).toEqual([["70000"]]);
 });
+
+test("a GIN index goes by the first terms of a large document, and the filter by all", async () => {
+  const document = `'{${list(2_000, (at) => `"${at}": 1`)}}'`;
+  expect(await withValues("SELECT id FROM indexed WHERE doc @> $1", document)).toEqual([["-3"]]);
+});
+
+test.each(["v", "left(v, 0)"])(
+  "others get their turn between the patterns for %s",
+  async (value) => {
+    const query = `SELECT ${value} LIKE ANY ($1) FROM t WHERE id = 1`;
+    await rows(`DEALLOCATE ALL; PREPARE p AS ${query}`);
+    const turnsFor = async (count: number): Promise<number> => {
+      const before = clock.turnCount;
+      clock.hurries = true;
+      expect(await rows(`EXECUTE p ('{${list(count, () => "x")},%}')`)).toEqual([["t"]]);
+      clock.hurries = false;
+      return clock.turnCount - before;
+    };
+    expect((await turnsFor(6_000)) - (await turnsFor(10))).toBeGreaterThan(100);
+  },
+);

@@ -20,6 +20,7 @@ import {
 } from "./define.ts";
 import type { ArgType } from "./define.ts";
 import type { EvalContext, ScalarFunction } from "./function.ts";
+import { knownItemSet } from "./item-set.ts";
 import { buildingInSteps, convertingInSteps } from "./json-conversion-steps.ts";
 import { jsonKeyOf, jsonTextOf, toJsonValue } from "./json-conversion.ts";
 import {
@@ -183,9 +184,7 @@ export const jsonOperators: readonly ScalarFunction[] = [
   scalar("?", [jsonb, text], bool, (document, key) =>
     isSearchable(document) ? document.search(key) !== undefined : hasKey(document.value, key),
   ),
-  scalar("?|", [jsonb, textArray], bool, (document, keys) =>
-    stringsOf(keys).some(keysOf(document.value)),
-  ),
+  scalar("?|", [jsonb, textArray], bool, (document, keys) => hasAnyKey(document.value, keys)),
   scalar("?&", [jsonb, textArray], bool, (document, keys) =>
     stringsOf(keys).every(keysOf(document.value)),
   ),
@@ -220,6 +219,14 @@ function hasKey(value: JsonValue, key: string): boolean {
   if (isJsonObject(value)) return value.has(key);
   if (isJsonArray(value)) return value.includes(key);
   return value === key;
+}
+
+/** An array that is long and the same for all rows has been given a set. */
+function hasAnyKey(value: JsonValue, keys: SqlArray): boolean {
+  const set = knownItemSet(keys);
+  if (set === undefined) return stringsOf(keys).some(keysOf(value));
+  const own = isJsonObject(value) ? [...value.keys()] : isJsonArray(value) ? value : [value];
+  return own.some((key) => typeof key === "string" && set.has(key));
 }
 
 /** `hasKey` for many keys. */

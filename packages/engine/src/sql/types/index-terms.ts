@@ -103,6 +103,17 @@ export function searchedParts(
   return Array.from({ length }, (_, part) => partAt(part * partItemsMax));
 }
 
+/** The first terms of a large document leave few rows, and the others would take long to make. */
+function allOfFirst(all: Iterable<string>): WantedTerms {
+  const terms = new Set<string>();
+  let count = 0;
+  for (const term of all) {
+    terms.add(term);
+    if (++count === partItemsMax) break;
+  }
+  return { mode: "all", terms };
+}
+
 function finishTerm(writer: KeyWriter): string {
   if (writer.length <= termBytesMax) return writer.viewString();
   const bytes = writer.view();
@@ -220,7 +231,7 @@ const jsonTerms: TermClass = {
     }
   },
   wantedBy(operator, value) {
-    if (operator === "@>") return { mode: "all", terms: this.termsOf(value) };
+    if (operator === "@>") return allOfFirst(this.termsIn(value));
     if (operator === "@?" || operator === "@@") {
       const standIns = new Map<string, string>();
       const wanted = wantedByPath(operator, value, (part) => {
@@ -268,7 +279,7 @@ const jsonPathTerms: TermClass = {
     }
   },
   wantedBy(operator, value) {
-    if (operator !== "@?" && operator !== "@@") return { mode: "all", terms: this.termsOf(value) };
+    if (operator !== "@?" && operator !== "@@") return allOfFirst(this.termsIn(value));
     return wantedByPath(operator, value, (part) => {
       if (part.kind === "key" || part.keys === undefined) return undefined;
       const document = part.keys.reduceRight<JsonValue>(
