@@ -2,7 +2,7 @@ import { assert } from "#base/assert.ts";
 import { SqlError } from "#base/errors.ts";
 import type { ArrayConstructor, Expression, Subscript } from "#sql/bind/expression.ts";
 import { arrayOf } from "#sql/types/array-text.ts";
-import type { Datum } from "#sql/types/datum.ts";
+import type { Datum, Row } from "#sql/types/datum.ts";
 import { SqlArray } from "#sql/types/datum.ts";
 import { getType, isTrueArrayType } from "#sql/types/type.ts";
 import { evaluateAll } from "./compile-call.ts";

@@ -25,12 +25,20 @@ export type Side = "lower" | "upper";
 /** A change of the clocks moves them by a day at most, so no offset further away than this bears on a bound. */
 const offsetDays = 3;
 
+/** By the two types. An OR may have tens of thousands of such values. */
+const exactIntegerFunctions = new Map<string, ScalarFunction>();
+
 /**
  * An integer as another integer type, or null when it does not fit: as a key it then finds nothing,
  * which is what an equality would have said of every row.
  */
 export function exactInteger(value: Expression, to: number): Expression {
-  return converted(value, to, (datum) => integerConstant(datum, to) ?? null);
+  const types = `${value.result.type.oid} ${to}`;
+  const fn = exactIntegerFunctions.get(types);
+  if (fn !== undefined) return castBy(fn, value);
+  const call = converted(value, to, (datum) => integerConstant(datum, to) ?? null);
+  exactIntegerFunctions.set(types, call.fn);
+  return call;
 }
 
 /** An inclusive bound of a narrower integer type that admits the same keys, or null where it admits none. */
@@ -166,5 +174,9 @@ function converted(
     binary: undefined,
     specialise: undefined,
   };
-  return { kind: "call", fn, args: [value], syntax: "cast", result: typeRef(to) };
+  return castBy(fn, value);
+}
+
+function castBy(fn: ScalarFunction, value: Expression): Call {
+  return { kind: "call", fn, args: [value], syntax: "cast", result: typeRef(fn.returnType) };
 }
