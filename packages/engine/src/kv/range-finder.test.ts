@@ -219,6 +219,36 @@ describe("ranges are found", () => {
     expect(time.nowMs - startMs).toBeLessThan(1_000);
   });
 
+  /** Seed 759394: the node knew the range at the start of the span, and asked the same record about its end for ever. */
+  test("where an old record covers both ends of a reverse scan, and the last is on another node", async () => {
+    const cluster = new SimCluster(96, {
+      knobs: { rebalanceEnabled: false, replicationFactor: 1 },
+    });
+    await cluster.bootstrap(2);
+    const { time } = cluster;
+    const { runtime, kv, cluster: mind } = cluster.node(1).running;
+    const put = (key: Uint8Array, value: Uint8Array) =>
+      time.run(retryTransaction(runtime, kv, (one) => Promise.resolve(one.put(key, value))));
+    await split(cluster, tablePrefix(1_000));
+    await time.runFor(1_000);
+    const old = mind.directory.findBefore(undefined)?.descriptor;
+    await split(cluster, tablePrefix(2_000));
+    await time.runFor(1_000);
+    const last = mind.directory.findBefore(undefined)?.descriptor;
+    assert(old !== undefined && last !== undefined, "no range at the end");
+    await put(tablePrefix(2_500), Buffer.from("last"));
+    await time.run(mind.replicaOperations.relocate(last.rangeId, { voters: [2] }));
+    expect(await time.runUntil(() => !mind.directory.hasReplicaHere(last.rangeId), 60_000)).toBe(
+      true,
+    );
+    await time.runFor(3_000);
+    await put(rangeDescriptorKey(undefined), encodeRangeDescriptor(old));
+    mind.directory.forget(last.rangeId);
+    const span = { start: tablePrefix(1_500), end: tablePrefix(3_000) };
+    const { rows } = await time.run(kv.begin().scan(span, { reverse: true }));
+    expect(rows.map(({ value }) => Buffer.from(value).toString())).toEqual(["last"]);
+  });
+
   test("where it was merged away from five nodes: each is asked before the first is asked again", async () => {
     const cluster = new SimCluster(25, { knobs: { replicationFactor: 1 } });
     await cluster.bootstrap(7);

@@ -237,9 +237,12 @@ export class Router {
       const isElsewhere =
         options.location !== undefined && options.location.descriptor.rangeId !== rangeId;
       if (isMisplaced || isElsewhere) {
+        const { directory } = this.#options;
+        const next = firstQueryOf(key, request);
+        if (next.kind === "before") await this.#search(next, doubts, signal);
         // The directory may have ignored the range that was found, because a newer descriptor overlaps it.
         // Dividing the request again at once would repeat the same question until the nodes have caught up.
-        if (this.find(key) === undefined) await this.#pause(attempt, signal);
+        if (directory.query(next) === undefined) await this.#pause(attempt, signal);
         return { kind: "moved", mayBeDone };
       }
       const target = this.#finder.target(location, tried);
@@ -516,4 +519,10 @@ export function outcomeUnknown(): SqlError {
 
 function stopping(): SqlError {
   return new SqlError("admin_shutdown", "the node is shutting down");
+}
+
+/** What the sender looks up when it divides the request again. A reverse scan goes on at its end, which may lie in another range by now. */
+function firstQueryOf(key: Uint8Array, request: RangeRequest): RangeQuery {
+  const isReverse = request.kind === "scan" && request.reverse;
+  return isReverse ? { kind: "before", end: request.span.end } : { kind: "holding", key };
 }
