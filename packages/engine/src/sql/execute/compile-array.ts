@@ -40,7 +40,7 @@ function compileItems(
 ): (row: Row, frame: Frame) => Datum[] {
   if (items.every((item) => item.kind === "parameter")) {
     const slots = items.map(({ index }) => index - 1);
-    return (_, { run }) => slots.map((slot) => run.parameters[slot] ?? null);
+    return (_, frame) => slots.map((slot) => frame.run.parameters[slot] ?? null);
   }
   const evaluators = items.map((item) => compile(item));
   return (row, frame) => evaluateAll(evaluators, row, frame);

@@ -98,7 +98,7 @@ export class LockRowsOperator implements Operator {
   /** For more than a batch of rows, of which none is skipped. */
   async *#lockMany(frame: Frame, wantedCount: number): AsyncGenerator<Batch> {
     const pass = new LockPass(frame.run, this);
-    // A pass asks only where there is one table.
+    // The pass needs keys only where it may keep to rows, and then there is one lock.
     const keysOf = (rows: Batch) => this.#locks.flatMap((one) => this.#keysOf(one, rows, frame));
     let countMax = wantedCount;
     for await (const batch of this.#input.run(frame)) {

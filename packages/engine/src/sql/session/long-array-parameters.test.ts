@@ -140,3 +140,14 @@ test.each(["v", "left(v, 0)"])(
     expect((await turnsFor(6_000)) - (await turnsFor(10))).toBeGreaterThan(100);
   },
 );
+
+test("an empty ARRAY is no list of parameters where no statement runs", async () => {
+  await rows(`
+    CREATE DOMAIN filled AS text[] CHECK (VALUE <> ARRAY[]::text[]);
+    CREATE TABLE e (
+      tags text[], more filled,
+      all_tags text[] GENERATED ALWAYS AS (coalesce(tags, ARRAY[]::text[])) STORED
+    );
+    CREATE INDEX ON e (coalesce(tags, ARRAY[]::text[])) WHERE more && ARRAY['a']`);
+  expect(await rows("INSERT INTO e VALUES (NULL, '{a}') RETURNING all_tags")).toEqual([["{}"]]);
+});
