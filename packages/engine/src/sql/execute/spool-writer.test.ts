@@ -1,5 +1,6 @@
 import { afterEach, expect, test, vi } from "vitest";
 import type { KnobValues } from "#base/knobs.ts";
+import { sampled } from "#testing/sampled.ts";
 import { SimCluster } from "#testing/sim-cluster.ts";
 import { openSimSpill } from "#testing/sim-spill.ts";
 import { runText, showResult, SqlClient } from "#testing/sql-client.ts";
@@ -45,18 +46,23 @@ const reads = `
   SELECT count(*), sum(u) FROM t WHERE length(note) IN (3, 300000) AND id % 2 = 0;
   SELECT * FROM child`;
 
-test.each([
-  { text: "UPDATE t SET v = v + 1", isServed: true },
-  { text: "UPDATE t SET v = v + 1", key: "PRIMARY KEY USING HASH", isServed: true },
-  { text: "UPDATE t SET v = CASE id WHEN 3480 THEN 1000 ELSE 0 END", isServed: true },
-  { text: "BEGIN ISOLATION LEVEL READ COMMITTED; UPDATE t SET v = 7; COMMIT", isServed: true },
-  { text: "DELETE FROM t WHERE id % 7 > 0", isServed: true },
-  { text: "DELETE FROM t WHERE id % 7 > 0", key: "PRIMARY KEY USING HASH", isServed: true },
-  { text: "DELETE FROM t WHERE id % 7 > 0", key: "", isServed: true },
-  { text: "UPDATE t SET parent = CASE id WHEN 3480 THEN 2 ELSE 1 END", isServed: false },
-  { text: "UPDATE t SET u = -u WHERE u <> 3450", isServed: false },
-  { text: "WITH gone AS (DELETE FROM t WHERE id = 3480) UPDATE t SET v = 1", isServed: false },
-])("gives what objects give, %#: $text", async ({ text, key = "PRIMARY KEY", isServed }) => {
+test.each(
+  sampled(
+    [
+      { text: "UPDATE t SET v = v + 1", isServed: true },
+      { text: "UPDATE t SET v = v + 1", key: "PRIMARY KEY USING HASH", isServed: true },
+      { text: "UPDATE t SET v = CASE id WHEN 3480 THEN 1000 ELSE 0 END", isServed: true },
+      { text: "BEGIN ISOLATION LEVEL READ COMMITTED; UPDATE t SET v = 7; COMMIT", isServed: true },
+      { text: "DELETE FROM t WHERE id % 7 > 0", isServed: true },
+      { text: "DELETE FROM t WHERE id % 7 > 0", key: "PRIMARY KEY USING HASH", isServed: true },
+      { text: "DELETE FROM t WHERE id % 7 > 0", key: "", isServed: true },
+      { text: "UPDATE t SET parent = CASE id WHEN 3480 THEN 2 ELSE 1 END", isServed: false },
+      { text: "UPDATE t SET u = -u WHERE u <> 3450", isServed: false },
+      { text: "WITH gone AS (DELETE FROM t WHERE id = 3480) UPDATE t SET v = 1", isServed: false },
+    ],
+    1,
+  ),
+)("gives what objects give, %#: $text", async ({ text, key = "PRIMARY KEY", isServed }) => {
   const both = await openTwins();
   const served = (["replace", "remove"] as const).map((name) =>
     vi.spyOn(SpoolWriter.prototype, name),

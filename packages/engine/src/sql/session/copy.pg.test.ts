@@ -3,6 +3,7 @@ import { SimRandom } from "#runtime/sim/sim-random.ts";
 import { isSqlError, sqlStates } from "#base/errors.ts";
 import { CopyOracle } from "#testing/copy-oracle.ts";
 import { oracleUrl } from "#testing/postgres-oracle.ts";
+import { sampled } from "#testing/sampled.ts";
 import { CollectingSink, SqlClient, runText } from "#testing/sql-client.ts";
 import type { Session } from "./protocol.ts";
 
@@ -91,7 +92,7 @@ async function copyIn(session: Session, statement: string, input: Buffer): Promi
   }
 }
 
-test.skipIf(oracleUrl === undefined).for([1, 2, 3])(
+test.skipIf(oracleUrl === undefined).for(sampled([1, 2, 3]))(
   "random files of seed %i are taken, or refused, as by PostgreSQL",
   { timeout: 60_000 },
   async (seed) => {

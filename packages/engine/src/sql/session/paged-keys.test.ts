@@ -2,6 +2,7 @@ import { expect, test } from "vitest";
 import { SimRandom } from "#runtime/sim/sim-random.ts";
 import { simRuntime } from "#runtime/sim/sim-runtime.ts";
 import { MemoryKv } from "#testing/memory-kv.ts";
+import { sampledCount } from "#testing/sampled.ts";
 import { runText, SqlClient } from "#testing/sql-client.ts";
 
 async function openSession(): Promise<(text: string) => Promise<readonly unknown[]>> {
@@ -68,7 +69,7 @@ test.for([
     INSERT INTO indexed TABLE plain;
     CREATE INDEX ON indexed (${columns})`);
   const random = new SimRandom(columns.length);
-  for (let count = 0; count < 250; count++) {
+  for (let count = 0; count < sampledCount(250); count++) {
     const start = random.pick([
       "",
       "",

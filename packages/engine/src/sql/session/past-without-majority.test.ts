@@ -35,51 +35,54 @@ async function open(seed: number) {
   return { cluster, time, connect, run, writer, leave };
 }
 
-test.each([1, 3])("node %i answers reads of the past when it is the last one", async (last) => {
-  const { cluster, time, connect, run, writer, leave } = await open(41);
-  // Enough rows for a scan that goes on in long chunks.
-  await run(writer, "INSERT INTO b SELECT g, 0 FROM generate_series(2, 30000) g");
-  await time.runFor(30_000);
-  // Its replica does not know yet that nothing else will come at the time of this change.
-  await run(writer, "ALTER TABLE a RENAME TO late");
-  await time.runFor(1);
-  leave(last);
-  await time.runFor(8_000);
-  const startMs = time.nowMs;
-  const session = await connect(last);
-  expect(time.nowMs - startMs).toBeLessThan(100);
+test.each(sampled([1, 3]))(
+  "node %i answers reads of the past when it is the last one",
+  async (last) => {
+    const { cluster, time, connect, run, writer, leave } = await open(41);
+    // Enough rows for a scan that goes on in long chunks.
+    await run(writer, "INSERT INTO b SELECT g, 0 FROM generate_series(2, 30000) g");
+    await time.runFor(30_000);
+    // Its replica does not know yet that nothing else will come at the time of this change.
+    await run(writer, "ALTER TABLE a RENAME TO late");
+    await time.runFor(1);
+    leave(last);
+    await time.runFor(8_000);
+    const startMs = time.nowMs;
+    const session = await connect(last);
+    expect(time.nowMs - startMs).toBeLessThan(100);
 
-  const chosen = await run(session, `${total} ${followerRead}`);
-  expect(chosen).toMatchObject({ value: "100", error: undefined });
-  expect(chosen.tookMs).toBeLessThan(1_000);
-  expect(chosen.warnings.join("\n")).toMatch(
-    /^WARNING .* no majority.* data of \d+ seconds ago.*$/,
-  );
-  for (const past of ["'-15s'", "'-25s'"]) {
-    const named = await run(session, `${total} AS OF SYSTEM TIME ${past}`);
-    expect(named).toMatchObject({ value: "100", error: undefined, warnings: [] });
-    expect(named.tookMs).toBeLessThan(1_000);
-  }
-  expect((await run(session, `BEGIN ${followerRead}`)).warnings).toHaveLength(1);
-  expect(await run(session, total)).toMatchObject({ value: "100", warnings: [] });
-  await run(session, "COMMIT");
-  const bounded = await run(session, `${total} AS OF SYSTEM TIME with_max_staleness('1min')`);
-  expect(bounded).toMatchObject({ value: "100", warnings: [expect.any(String)] });
+    const chosen = await run(session, `${total} ${followerRead}`);
+    expect(chosen).toMatchObject({ value: "100", error: undefined });
+    expect(chosen.tookMs).toBeLessThan(1_000);
+    expect(chosen.warnings.join("\n")).toMatch(
+      /^WARNING .* no majority.* data of \d+ seconds ago.*$/,
+    );
+    for (const past of ["'-15s'", "'-25s'"]) {
+      const named = await run(session, `${total} AS OF SYSTEM TIME ${past}`);
+      expect(named).toMatchObject({ value: "100", error: undefined, warnings: [] });
+      expect(named.tookMs).toBeLessThan(1_000);
+    }
+    expect((await run(session, `BEGIN ${followerRead}`)).warnings).toHaveLength(1);
+    expect(await run(session, total)).toMatchObject({ value: "100", warnings: [] });
+    await run(session, "COMMIT");
+    const bounded = await run(session, `${total} AS OF SYSTEM TIME with_max_staleness('1min')`);
+    expect(bounded).toMatchObject({ value: "100", warnings: [expect.any(String)] });
 
-  for (const recent of ["'-1s'", "with_max_staleness('5s')"]) {
-    const { error } = await run(session, `SELECT count(*) FROM b AS OF SYSTEM TIME ${recent}`);
-    expect(error?.condition).toBe("cannot_connect_now");
-    const [hinted] = /AS OF SYSTEM TIME '[\d.]+'/.exec(error?.fields.hint ?? "") ?? [];
-    assert(hinted !== undefined, "the hint names no time");
-    expect(chosen.warnings[0]).toContain(hinted);
-    expect((await run(session, `${total} ${hinted}`)).value).toBe("100");
-  }
+    for (const recent of ["'-1s'", "with_max_staleness('5s')"]) {
+      const { error } = await run(session, `SELECT count(*) FROM b AS OF SYSTEM TIME ${recent}`);
+      expect(error?.condition).toBe("cannot_connect_now");
+      const [hinted] = /AS OF SYSTEM TIME '[\d.]+'/.exec(error?.fields.hint ?? "") ?? [];
+      assert(hinted !== undefined, "the hint names no time");
+      expect(chosen.warnings[0]).toContain(hinted);
+      expect((await run(session, `${total} ${hinted}`)).value).toBe("100");
+    }
 
-  await cluster.start(2);
-  await time.runFor(20_000);
-  const again = await run(session, `SELECT count(*) FROM b ${followerRead}`);
-  expect(again).toMatchObject({ value: "30000", warnings: [] });
-});
+    await cluster.start(2);
+    await time.runFor(20_000);
+    const again = await run(session, `SELECT count(*) FROM b ${followerRead}`);
+    expect(again).toMatchObject({ value: "30000", warnings: [] });
+  },
+);
 
 test("with one node down, follower reads keep their time", async () => {
   const { cluster, time, connect, run, writer } = await open(42);

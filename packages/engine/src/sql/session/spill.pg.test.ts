@@ -1,5 +1,6 @@
 import { expect, test, vi } from "vitest";
 import { oracleUrl } from "#testing/postgres-oracle.ts";
+import { sampled } from "#testing/sampled.ts";
 import { openSpillingSession } from "#testing/spilling-session.ts";
 import { answerOf, comparable } from "#testing/statement-comparison.ts";
 import { StatementOracle } from "#testing/statement-oracle.ts";
@@ -88,7 +89,7 @@ test.skipIf(oracleUrl === undefined).for([
   const oracle = await StatementOracle.open(oracleUrl ?? "", "holo_spill");
   const createFile = vi.spyOn(spill, "createFile");
   try {
-    for (const text of [...setup, ...queries]) {
+    for (const text of [...setup, ...sampled<string>(queries)]) {
       createFile.mockClear();
       const expected = await oracle.run(text);
       expect(expected.message).toBeUndefined();

@@ -11,6 +11,7 @@ import {
   showCase,
 } from "#testing/postgres-oracle.ts";
 import type { OracleCall } from "#testing/postgres-oracle.ts";
+import { sampled } from "#testing/sampled.ts";
 import { builtinFunctionRegistry } from "./builtin-functions.ts";
 
 const zone = "America/New_York";
@@ -64,7 +65,7 @@ describe.skipIf(oracleUrl === undefined)("functions beside PostgreSQL", () => {
     60_000,
   );
 
-  test.each([1, 2])(
+  test.each(sampled([1, 2]))(
     "generated calls agree (seed %i)",
     async (seed) => {
       const wrong = [

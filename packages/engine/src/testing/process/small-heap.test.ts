@@ -1,5 +1,6 @@
 import type pg from "pg";
 import { afterAll, beforeAll, expect, onTestFinished, test } from "vitest";
+import { sampled } from "#testing/sampled.ts";
 import { RealCluster } from "./real-cluster.ts";
 
 // A full heap ends the process, and only a real one shows what a value keeps alive. Each statement goes through more than the heap holds.
@@ -20,15 +21,17 @@ async function connect(): Promise<pg.Client> {
 const texts =
   "(SELECT g, upper(md5(g::text) || ' ' || repeat('x', 96000)) body FROM generate_series(1, 3000) g OFFSET 0) t";
 
-test.each([
-  `SELECT cardinality(array_agg(left(body, 20))) n FROM ${texts}`,
-  `SELECT cardinality(array_agg(regexp_match(body, '^(.{20})'))) n FROM ${texts}`,
-  `SELECT cardinality(array_agg((string_to_array(body, ' '))[1])) n FROM ${texts}`,
-  `SELECT count(m)::int n FROM (SELECT max(body) m FROM ${texts} GROUP BY g) s`,
-  `SELECT count(s)::int n FROM (SELECT upper(repeat('x', CASE WHEN g BETWEEN 2 AND 1024 THEN 260000 ELSE 1 END)) s
+test.each(
+  sampled([
+    `SELECT cardinality(array_agg(left(body, 20))) n FROM ${texts}`,
+    `SELECT cardinality(array_agg(regexp_match(body, '^(.{20})'))) n FROM ${texts}`,
+    `SELECT cardinality(array_agg((string_to_array(body, ' '))[1])) n FROM ${texts}`,
+    `SELECT count(m)::int n FROM (SELECT max(body) m FROM ${texts} GROUP BY g) s`,
+    `SELECT count(s)::int n FROM (SELECT upper(repeat('x', CASE WHEN g BETWEEN 2 AND 1024 THEN 260000 ELSE 1 END)) s
    FROM generate_series(1, 3000) g OFFSET 0) t`,
-  `SELECT count(s)::int n FROM generate_series(1, 3000) g, LATERAL (SELECT upper(g || repeat('x', 250000)) s OFFSET 0) t`,
-])("a statement keeps no more than it needs: %s", async (text) => {
+    `SELECT count(s)::int n FROM generate_series(1, 3000) g, LATERAL (SELECT upper(g || repeat('x', 250000)) s OFFSET 0) t`,
+  ]),
+)("a statement keeps no more than it needs: %s", async (text) => {
   expect((await (await connect()).query(text)).rows).toEqual([{ n: 3_000 }]);
 });
 

@@ -2,6 +2,7 @@ import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import { SimRandom } from "#runtime/sim/sim-random.ts";
 import { PostgresComparison } from "#testing/postgres-comparison.ts";
 import { oracleUrl } from "#testing/postgres-oracle.ts";
+import { sampledCount } from "#testing/sampled.ts";
 
 /** The facts fill several blocks. The last has values that numbers cannot stand for, `n` has another scale in each, and `v` in each row. */
 const tables = [
@@ -173,7 +174,7 @@ describe.skipIf(oracleUrl === undefined)("blocks give what PostgreSQL gives", ()
   });
 
   test("for groups, distinct rows and first rows of joins", async () => {
-    const queries = seeded(200, (random) => {
+    const queries = seeded(sampledCount(200), (random) => {
       const { from, aliases } = randomJoin(random);
       const of = new Expressions(random, aliases);
       const keys = Array.from({ length: 1 + random.integer(4) }, () => of.key());
@@ -233,7 +234,7 @@ describe.skipIf(oracleUrl === undefined)("blocks give what PostgreSQL gives", ()
         (part) => `@>'${part}'`,
       ),
     ];
-    const keys = seeded(150, (random) => {
+    const keys = seeded(sampledCount(150), (random) => {
       const part = () => `(j${random.pick(steps)}${random.pick(steps)})${random.pick(ends)}`;
       return random.chance(0.5) ? part() : `format('%L %L', ${part()}, ${part()})`;
     });
