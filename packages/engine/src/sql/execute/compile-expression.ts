@@ -109,7 +109,7 @@ export function compileExpression(
       const { fn } = expression;
       const args = expression.args.map((arg, place) => {
         const decoded = mayBeStoredDocument(arg) ? documentsDecodedBy(fn, place) : "none";
-        const argument = compileSetOperand(expression, place, compiler, compile(arg));
+        const argument = compileSetOperand(expression, place, compile(arg));
         if (decoded === "none") return argument;
         compiler.noteLongCall?.();
         return compileDecoded(argument, decoded === "allButObjects");

@@ -1,14 +1,13 @@
 import { allSteps } from "#base/steps.ts";
 import type { ArrayComparison, Call, Expression, InList } from "#sql/bind/expression.ts";
 import { isInteger, oids } from "#sql/types/builtin-types.ts";
+import { looksUpItems } from "#sql/types/call-size.ts";
 import { SqlArray } from "#sql/types/datum.ts";
 import type { Datum } from "#sql/types/datum.ts";
 import { ItemSet, itemSetSteps, keptItemsMin, knownItemSet } from "#sql/types/item-set.ts";
 import type { ExpressionCompiler } from "./compile-expression.ts";
-import { suspend } from "./frame.ts";
 import type { Evaluator, Frame } from "./frame.ts";
 import { asLongCall } from "./long-calls.ts";
-import { inSteps } from "./pacer.ts";
 import type { StatementRun } from "./statement-run.ts";
 
 /** Shorter lists are compared one by one. */
@@ -94,16 +93,16 @@ export function compileRepeatedArraySet(
   const { left, array, quantifier } = expression;
   if (!isMembership(expression) || left.result.type.hash === undefined) return undefined;
   const isAny = quantifier === "any";
-  // Others would lose their quick ways for rows if they might suspend.
+  // After a pause, only a subquery is sure to give the same array again.
   const maySuspend = array.kind === "subquery";
-  if (maySuspend) compiler.noteSuspension();
+  if (maySuspend) compiler.noteLongCall?.();
   const seen = new WeakSet<SqlArray>();
   return (value, items, frame) => {
     if (value === null || !(items instanceof SqlArray)) return undefined;
     const isLong = items.items.length > itemsAtOnce;
     if (items.items.length < keptItemsMin || (isLong && !maySuspend)) return undefined;
     if (!seen.has(items)) return void seen.add(items);
-    const set = knownItemSet(items) ?? makeItemSet(items, isLong, frame);
+    const set = knownItemSet(items) ?? itemSetAsLongCall(items, frame);
     if (set.has(asItem(value, items))) return isAny;
     return set.hasNull ? null : !isAny;
   };
@@ -122,27 +121,18 @@ function asItem(value: Datum, { elementTypeOid }: SqlArray): Datum {
   return typeof value === "bigint" && isNarrow ? Number(value) : value;
 }
 
-/** An array beside `&&` or `?|`, or the outer one of `@>` or `<@`, that is the same for all rows. A long one gets its set before the call would make it in one go. */
+/** An array in which a call looks values up. If it is the same for all rows, it is made once, so that its set is found again. */
 export function compileSetOperand(
   { fn, args }: Call,
   place: number,
-  compiler: ExpressionCompiler,
   argument: Evaluator,
 ): Evaluator {
   const array = args[place];
-  const isLookedUp =
-    fn.name === "&&" || fn.name === "?|" || fn.name === (place === 0 ? "@>" : "<@");
-  if (!isLookedUp || array?.result.type.category !== "A" || !mayBeLongAndFixed(array))
-    return argument;
-  compiler.noteLongCall?.();
-  const valueOf = oncePerRun(isConstant(array), (frame) => argument([], frame));
-  return (row, frame) => {
-    if (!frame.hasRun) return argument(row, frame);
-    const value = valueOf(frame);
-    const isLong = value instanceof SqlArray && value.items.length > itemsAtOnce;
-    if (isLong && knownItemSet(value) === undefined) itemSetAsLongCall(value, frame);
-    return value;
-  };
+  if (!looksUpItems(fn) || array?.result.type.category !== "A") return argument;
+  const isComputed = array.kind === "call" || array.kind === "array";
+  if (!isComputed || !mayBeLongAndFixed(array)) return argument;
+  const valueOf = oncePerRun(false, (frame) => argument([], frame));
+  return (row, frame) => (frame.hasRun ? valueOf(frame) : argument(row, frame));
 }
 
 function mayBeLongAndFixed(array: Expression): boolean {
@@ -155,14 +145,6 @@ function mayBeLongAndFixed(array: Expression): boolean {
 function itemSetAsLongCall(array: SqlArray, frame: Frame): ItemSet {
   const steps = itemSetSteps(array);
   return array.items.length > itemsAtOnce ? asLongCall(steps, frame) : allSteps(steps);
-}
-
-function makeItemSet(array: SqlArray, isLong: boolean, frame: Frame): ItemSet {
-  const steps = itemSetSteps(array);
-  if (!isLong) return allSteps(steps);
-  return suspend(async () => {
-    await inSteps(steps, frame.run.pacer);
-  });
 }
 
 /** Computes a result once per run if it is the same for every row, and only once if it never changes. */

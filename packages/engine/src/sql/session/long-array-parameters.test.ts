@@ -64,6 +64,10 @@ test.each([
   ["doc ?| $1", "9"],
   ["to_jsonb(tags) ?| $1", "10"],
   ["to_jsonb(v) ?| $1", "7"],
+  ["doc - $1::text[] = '{}'", "10"],
+  ["doc - $1::varchar[]::text[] = '{}'", "10"],
+  ["tags && (SELECT array_agg(item) FROM unnest($1::text[]) item)", "10"],
+  ["v = ANY ((SELECT array_agg(item) FROM unnest($1::text[]) item)::text[])", "7"],
 ])("others get their turn while the set for %s is made", async (condition, count) => {
   const steps = ItemSet.steps.bind(ItemSet);
   const turnCounts: number[] = [];
@@ -77,7 +81,9 @@ test.each([
   });
   onTestFinished(() => spy.mockRestore());
   const query = `SELECT count(*) FROM t WHERE ${condition}`;
-  expect(await withValues(query, `'{${list(20_000, String)}}'`)).toEqual([[count]]);
+  expect(
+    await withValues(query, `'{${list(20_000, String)},${list(5_000, (at) => -9 - at)}}'`),
+  ).toEqual([[count]]);
   expect(turnCounts).toHaveLength(1);
   expect(turnCounts[0]).toBeGreaterThan(1);
 });

@@ -538,6 +538,7 @@ test.each([
   ["SELECT jsonb_array_length(j -> 'a'), j #>> '{a,-1,n}', j ? 'a' FROM d", "12000,12000,t", 0],
   ["SELECT jsonb_set(j, '{a,0,n}', '7') #> '{a,0,n}' FROM d WHERE id = 1", "7", 1],
   [`SELECT j -> 'a' @> '[{"n": 9}]', (j -> 'a') - 0 -> 0 -> 'n' FROM d`, "t,2", 2],
+  [`SELECT j @> '{"a": [{"n": 9}]}' FROM d`, "t", 1],
   ["SELECT count(*) FROM d, jsonb_array_elements(j -> 'a')", "12000", 1],
   ["SELECT count(*) FROM d WHERE jsonb_path_exists(j, '$.a[5]')", "1", 1],
   [`UPDATE d SET j = j || '{"b": 2}' RETURNING j -> 'b'`, "2", 1],
@@ -555,8 +556,10 @@ test.each([
   const inOneGo = vi.spyOn(prototype, "value", "get");
   let longCount = 0;
   inOneGo.mockImplementation(function (this: StoredJsonb) {
-    if (this.isLongToDecode) longCount++;
-    return decode?.call(this) as StoredJsonb["value"];
+    const isLong = this.isLongToDecode;
+    const value = decode?.call(this) as StoredJsonb["value"];
+    if (isLong) longCount++;
+    return value;
   });
   onTestFinished(() => void vi.restoreAllMocks());
   expect(String(await outcomeOf(text))).toBe(row);

@@ -3,9 +3,10 @@ import { oids } from "./builtin-types.ts";
 import { evaluateOnThread } from "./call-job.ts";
 import { Jsonb, SqlArray, type Datum, type Row } from "./datum.ts";
 import type { EvalContext, ScalarFunction, SetReturningFunction } from "./function.ts";
+import { itemSetSteps, knownItemSet } from "./item-set.ts";
 import { oneGoPartsMax, partsOf } from "./nested-steps.ts";
 import { ifQuick } from "./patience.ts";
-import { isLargeDocument } from "./stored-jsonb.ts";
+import { isLargeDocument, isLongToDecode } from "./stored-jsonb.ts";
 import { longValueMin } from "./text-steps.ts";
 import { findType, hasFields } from "./type.ts";
 
@@ -19,9 +20,9 @@ export interface CallSizes {
   readonly longMin: number;
   /**
    * Whether arrays and documents count, too, or also all that lies in them and in rows. Most functions take less time for one than
-   * it takes to pack it.
+   * it takes to pack it. "used": the function spends patience on those that it comes to.
    */
-  readonly countsParts: "none" | "outer" | "all";
+  readonly countsParts: "none" | "used" | "outer" | "all";
 }
 
 const names = (list: string): ReadonlySet<string> => new Set(list.split(/\s+/));
@@ -43,6 +44,31 @@ const matching = /^(!?~\*?|regexp_\w+|substring)$/;
 const writingParts = names(`to_json to_jsonb jsonb_pretty jsonb_strip_nulls hstore_to_json
   hstore_to_json_loose hstore_to_jsonb_loose`);
 
+/** These look values up in an array, whose set is kept for the next row; see item-set.ts. */
+const lookingUp = names("@> <@ && ?| - jsonb_delete jsonb_exists_any exists_any delete slice");
+
+export function looksUpItems({ name }: ScalarFunction): boolean {
+  return lookingUp.has(name);
+}
+
+/** These may do as much for a few parts of an array or a document, or for all. */
+const usingParts = new Set([
+  ...lookingUp,
+  ...names(`?& #- @? @@ %% %# jsonb_concat jsonb_contains jsonb_contained jsonb_exists_all jsonb_delete_path jsonb_set
+  jsonb_set_lax jsonb_insert json_object jsonb_object hstore hs_concat hs_contains hs_contained exists_all slice_array
+  hstore_to_array hstore_to_matrix`),
+]);
+
+function usesParts({
+  name,
+  argTypes: [first = 0, second],
+}: ScalarFunction | SetReturningFunction): boolean {
+  if (!hasParts(first)) return false;
+  if (name === "||") return isDocument(first);
+  if (name === "->") return second === oids.textArray;
+  return usingParts.has(name) || name.startsWith("jsonb_path_");
+}
+
 /** These find their way in the bytes of a stored document, or do not look at it. */
 const seeking =
   names(`-> ->> #> #>> jsonb_extract_path jsonb_extract_path_text jsonb_typeof jsonb_array_length pg_typeof
@@ -56,6 +82,7 @@ const ofSearch: CallSizes = { ...ordinary, longMin: 8 * longValueMin };
 const ofMatch: CallSizes = { ...ofSearch, quickMax: quickSizeMin };
 /** Only a walk through a document tells its size, so none passes for quick. */
 const ofParts: CallSizes = { ...ordinary, quickMax: quickSizeMin, countsParts: "outer" };
+const ofUsedParts: CallSizes = { ...ofParts, countsParts: "used" };
 const ofConversion: CallSizes = { ...ofParts, countsParts: "all" };
 /** The domain of a field can make a long value of a short one. */
 const ofRows: CallSizes = { ...ordinary, quickMax: 0 };
@@ -64,6 +91,7 @@ const ofRows: CallSizes = { ...ordinary, quickMax: 0 };
 export function callSizesOf(fn: ScalarFunction | SetReturningFunction): CallSizes | undefined {
   const { name, argTypes } = fn;
   if (convertsContainers(fn)) return ofConversion;
+  if (usesParts(fn)) return ofUsedParts;
   if (copying.has(name) || fn.volatility === "volatile" || fn.readsCatalog === true)
     return undefined;
   if (readsRows(fn)) return ofRows;
@@ -79,13 +107,14 @@ export function callSizesOf(fn: ScalarFunction | SetReturningFunction): CallSize
   return argTypes.length > 1 && argTypes[1] !== oids.int4 ? ofMatch : undefined;
 }
 
-/** Of which stored documents a function needs all at this place of its arguments. Those with sizes see to that themselves. */
+/** Of which stored documents a function needs all at this place of its arguments. Those that count all parts see to that themselves. */
 export function documentsDecodedBy(
   fn: ScalarFunction,
   place: number,
 ): "none" | "all" | "allButObjects" {
   const { name } = fn;
-  if (seeking.has(name) || callSizesOf(fn) !== undefined) return "none";
+  const counted = callSizesOf(fn)?.countsParts ?? "used";
+  if (seeking.has(name) || counted !== "used") return "none";
   const isSearched = name === "<@" ? place === 1 : (name === "@>" || name === "?") && place === 0;
   return isSearched ? "allButObjects" : "all";
 }
@@ -113,11 +142,13 @@ function mayBeLong(typeOid: number): boolean {
   return typeOid !== oids.numeric && (findType(typeOid)?.length ?? 0) < 0;
 }
 
-const typesWithParts = names("anyarray anycompatiblearray jsonb hstore");
+function isDocument(typeOid: number): boolean {
+  return typeOid === oids.jsonb || findType(typeOid)?.name === "hstore";
+}
 
 function hasParts(typeOid: number): boolean {
-  const type = findType(typeOid);
-  return type !== undefined && (type.category === "A" || typesWithParts.has(type.name));
+  const isOpenArray = typeOid === oids.anyarray || typeOid === oids.anycompatiblearray;
+  return isOpenArray || findType(typeOid)?.category === "A" || isDocument(typeOid);
 }
 
 /** Undefined: this call is made in one go. */
@@ -136,10 +167,11 @@ const itemSize = 4;
 
 /** How much of the time that one go may take a call is expected to need. From 1 on, it is long. */
 export function shareOf(args: Row, { longMin, countsParts }: CallSizes): number {
-  let size = 0;
+  // With no share at all, it would be made without patience.
+  let size = countsParts === "used" ? 1 : 0;
   for (const value of args) {
     if (typeof value === "string" || value instanceof Uint8Array) size += value.length;
-    else if (countsParts === "none") continue;
+    else if (countsParts === "none" || countsParts === "used") continue;
     else if (countsParts === "all")
       size += (partsOf(value, oneGoPartsMax) * longMin) / oneGoPartsMax;
     else if (value instanceof SqlArray) size += itemSize * value.items.length;
@@ -160,6 +192,34 @@ export function evaluateIfQuick(
 
 /** A long call: in the function's own steps if it has some for these values, otherwise on a thread. */
 export function* evaluateLong(fn: ScalarFunction, args: Row, context: EvalContext): Steps<Datum> {
-  const result = fn.steps === undefined ? undefined : yield* fn.steps(args, context);
+  let result: Datum | undefined;
+  if (fn.steps !== undefined) result = yield* fn.steps(args, context);
+  else if (usesParts(fn)) result = yield* evaluatePrepared(fn, args, context);
   return result === undefined ? yield* evaluateOnThread(fn, args, context) : result;
+}
+
+/**
+ * Decodes the call's documents and makes the set of its array in steps, and tries it again. Those are then there for the next
+ * row, where a thread would make them anew. Undefined: the call is long for another reason.
+ */
+function* evaluatePrepared(
+  fn: ScalarFunction,
+  args: Row,
+  context: EvalContext,
+): Steps<Datum | undefined> {
+  const documents = args.filter(isLongToDecode);
+  const array = lookedUpArray(fn, args);
+  const lacksSet = array !== undefined && knownItemSet(array) === undefined;
+  if (documents.length === 0 && !lacksSet) return undefined;
+  for (const document of documents) yield* document.valueInSteps();
+  if (lacksSet) yield* itemSetSteps(array);
+  return ifQuick(() => fn.evaluate(args, context));
+}
+
+function lookedUpArray(fn: ScalarFunction, args: Row): SqlArray | undefined {
+  if (!looksUpItems(fn)) return undefined;
+  const [left, right = left] = args.filter((value) => value instanceof SqlArray);
+  if (left === undefined || right === undefined) return undefined;
+  if (fn.name === "&&") return left.items.length > right.items.length ? left : right;
+  return fn.name === "<@" ? right : left;
 }

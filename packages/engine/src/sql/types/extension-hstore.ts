@@ -2,7 +2,7 @@ import { SqlError } from "#base/errors.ts";
 import { arrayOf } from "./array-text.ts";
 import { hstore, hstoreOf, hstoreOfArray, pairOf, pairsOf } from "./builtin/hstore.ts";
 import { oids } from "./builtin-types.ts";
-import { Jsonb, SqlArray, type SqlRecord } from "./datum.ts";
+import { Jsonb, SqlArray, type Row, type SqlRecord } from "./datum.ts";
 import {
   bool,
   json,
@@ -17,27 +17,38 @@ import {
 import type { Extension } from "./extensions.ts";
 import type { EvalContext, ScalarFunction } from "./function.ts";
 import type { Pair } from "./hstore-text.ts";
+import { isTextOf, lookupSteps } from "./item-set.ts";
+import { hasAllKeys, hasAnyKey } from "./json-keys.ts";
 import { formatJson, parseJson, quoteJsonString } from "./json-text.ts";
+import { spendPatience, spendPatienceOnMembers } from "./patience.ts";
 import { completeRecord } from "./record-fields.ts";
 import { formatText } from "./text-format.ts";
 
-function keysIn({ items }: SqlArray): readonly string[] {
-  return items.filter((item) => typeof item === "string");
+/** For a call that goes through all of them. */
+function allPairsOf(store: Jsonb): readonly Pair[] {
+  const pairs = pairsOf(store);
+  spendPatienceOnMembers(pairs.size);
+  return [...pairs];
+}
+
+function* lazyRows(values: Iterable<string | null>): Iterable<Row> {
+  for (const value of values) yield [value];
 }
 
 function keeping(store: Jsonb, keeps: (pair: Pair) => boolean): Jsonb {
-  return hstoreOf([...pairsOf(store)].filter(keeps));
+  return hstoreOf(allPairsOf(store).filter(keeps));
 }
 
 function byKeys(isKept: boolean): (store: Jsonb, keys: SqlArray) => Jsonb {
   return (store, keys) => {
-    const listed = new Set(keys.items);
-    return keeping(store, ([key]) => listed.has(key) === isKept);
+    const isListed = isTextOf(keys);
+    return keeping(store, ([key]) => isListed(key) === isKept);
   };
 }
 
 function contains(outer: Jsonb, inner: Jsonb): boolean {
-  return [...pairsOf(inner)].every(([key, value]) => pairsOf(outer).get(key) === value);
+  if (pairsOf(inner).size > pairsOf(outer).size) return false;
+  return allPairsOf(inner).every(([key, value]) => pairsOf(outer).get(key) === value);
 }
 
 function valueOf(store: Jsonb, key: string): string | null {
@@ -45,12 +56,13 @@ function valueOf(store: Jsonb, key: string): string | null {
 }
 
 function valuesOf(store: Jsonb, { items, dimensions }: SqlArray): SqlArray {
+  spendPatience(items.length * lookupSteps);
   const values = items.map((key) => (typeof key === "string" ? valueOf(store, key) : null));
   return new SqlArray(oids.text, values, dimensions);
 }
 
 function matrixOf(store: Jsonb): SqlArray {
-  const pairs = [...pairsOf(store)];
+  const pairs = allPairsOf(store);
   const lengths = pairs.length === 0 ? [] : [pairs.length, 2];
   const dimensions = lengths.map((length) => ({ length, lowerBound: 1 }));
   return new SqlArray(oids.text, pairs.flat(), dimensions);
@@ -66,6 +78,7 @@ function ofArrays(keys: SqlArray | null, values: SqlArray | null): Jsonb | null 
   if (ofKeys?.length !== ofValues?.length || ofKeys?.lowerBound !== ofValues?.lowerBound) {
     throw new SqlError("array_subscript_error", "arrays must have same bounds");
   }
+  spendPatienceOnMembers(2 * keys.items.length);
   return hstoreOf(keys.items.map((key, at) => pairOf(key, values?.items[at])));
 }
 
@@ -101,19 +114,15 @@ const bySymbol: Readonly<Record<string, readonly ScalarFunction[]>> = {
   ],
   "||": [
     scalar("hs_concat", [hstore, hstore], hstore, (left, right) =>
-      hstoreOf([...pairsOf(right), ...pairsOf(left)]),
+      hstoreOf([...allPairsOf(right), ...allPairsOf(left)]),
     ),
   ],
   "?": [scalar("exist", [hstore, text], bool, (store, key) => pairsOf(store).has(key))],
   "?|": [
-    scalar("exists_any", [hstore, textArray], bool, (store, keys) =>
-      keysIn(keys).some((key) => pairsOf(store).has(key)),
-    ),
+    scalar("exists_any", [hstore, textArray], bool, (store, keys) => hasAnyKey(store.value, keys)),
   ],
   "?&": [
-    scalar("exists_all", [hstore, textArray], bool, (store, keys) =>
-      keysIn(keys).every((key) => pairsOf(store).has(key)),
-    ),
+    scalar("exists_all", [hstore, textArray], bool, (store, keys) => hasAllKeys(store.value, keys)),
   ],
   "@>": [scalar("hs_contains", [hstore, hstore], bool, contains)],
   "<@": [scalar("hs_contained", [hstore, hstore], bool, (inner, outer) => contains(outer, inner))],
@@ -162,10 +171,8 @@ export const hstoreExtension: Extension = {
       jsonb,
       (store) => new Jsonb(parseJson(looseJson(store))),
     ),
-    setReturning("skeys", [hstore], text, (store) => Array.from(pairsOf(store), ([key]) => [key])),
-    setReturning("svals", [hstore], text, (store) =>
-      Array.from(pairsOf(store), ([, value]) => [value]),
-    ),
+    setReturning("skeys", [hstore], text, (store) => lazyRows(pairsOf(store).keys())),
+    setReturning("svals", [hstore], text, (store) => lazyRows(pairsOf(store).values())),
     setReturning("each", [hstore], record, pairsOf, {
       columns: ["key", "value"].map((name) => ({ name, typeOid: oids.text })),
     }),

@@ -1,7 +1,6 @@
 import { SqlError } from "#base/errors.ts";
-import { allSteps } from "#base/steps.ts";
 import { arrayOf, checkArraySize, checkDimensions } from "./array-text.ts";
-import { comparatorFor, hashKeyFor, isOrderable, type HashKey } from "./compare.ts";
+import { comparatorFor, hashKeyFor, isOrderable } from "./compare.ts";
 import { SqlArray } from "./datum.ts";
 import type { Datum } from "./datum.ts";
 import {
@@ -18,7 +17,7 @@ import {
   text,
 } from "./define.ts";
 import type { CallTypes, ScalarFunction } from "./function.ts";
-import { itemSetSteps, keptItemsMin, knownItemSet } from "./item-set.ts";
+import { isItemOf } from "./item-set.ts";
 import { getType } from "./type.ts";
 import { checkParts } from "./value-parts.ts";
 
@@ -337,17 +336,6 @@ const searching: readonly ScalarFunction[] = [
 function containment(call: CallTypes): (outer: SqlArray, inner: SqlArray) => boolean {
   const key = hashKeyFor(elementOidOf(call, 0));
   return (outer, inner) => inner.items.every(isItemOf(outer, key));
-}
-
-/** A long array is mostly the same for all rows, so its set is kept with it. */
-function isItemOf(array: SqlArray, key: HashKey): (item: Datum) => boolean {
-  if (array.items.length >= keptItemsMin) {
-    const set = knownItemSet(array) ?? allSteps(itemSetSteps(array));
-    return (item) => item !== null && set.has(item);
-  }
-  const keys = new Set<unknown>();
-  for (const item of array.items) if (item !== null) keys.add(key(item));
-  return (item) => item !== null && keys.has(key(item));
 }
 
 /** How many of the thresholds, which rise, are not above the operand. */

@@ -20,9 +20,10 @@ import {
 } from "./define.ts";
 import type { ArgType } from "./define.ts";
 import type { EvalContext, ScalarFunction } from "./function.ts";
-import { knownItemSet } from "./item-set.ts";
+import { isTextOf } from "./item-set.ts";
 import { buildingInSteps, convertingInSteps } from "./json-conversion-steps.ts";
 import { jsonKeyOf, jsonTextOf, toJsonValue } from "./json-conversion.ts";
+import { hasAllKeys, hasAnyKey, hasKey } from "./json-keys.ts";
 import {
   concatenateJson,
   deleteAtPath,
@@ -40,15 +41,8 @@ import {
   sourceMember,
   sourceWithoutNulls,
 } from "./json-source.ts";
-import {
-  formatJson,
-  isJsonArray,
-  isJsonObject,
-  jsonObject,
-  parseJson,
-  prettyJson,
-  quoteJsonString,
-} from "./json-text.ts";
+import { formatJson, jsonObject, parseJson, prettyJson, quoteJsonString } from "./json-text.ts";
+import { spendPatienceOnMembers } from "./patience.ts";
 import {
   containsDocument,
   documentAtPath,
@@ -63,17 +57,8 @@ import {
 const stable = { volatility: "stable" } as const;
 
 /** The texts of a path; undefined when one is null. */
-function pathOf(path: SqlArray): string[] | undefined {
-  const steps: string[] = [];
-  for (const step of path.items) {
-    if (typeof step !== "string") return undefined;
-    steps.push(step);
-  }
-  return steps;
-}
-
-function stringsOf(array: SqlArray): string[] {
-  return array.items.filter((item) => typeof item === "string");
+function pathOf({ items }: SqlArray): readonly string[] | undefined {
+  return items.includes(null) ? undefined : (items as readonly string[]);
 }
 
 /** How one of the two JSON types is looked into; parts that are not there are undefined. */
@@ -185,21 +170,19 @@ export const jsonOperators: readonly ScalarFunction[] = [
     isSearchable(document) ? document.search(key) !== undefined : hasKey(document.value, key),
   ),
   scalar("?|", [jsonb, textArray], bool, (document, keys) => hasAnyKey(document.value, keys)),
-  scalar("?&", [jsonb, textArray], bool, (document, keys) =>
-    stringsOf(keys).every(keysOf(document.value)),
-  ),
+  scalar("?&", [jsonb, textArray], bool, (document, keys) => hasAllKeys(document.value, keys)),
   scalar("||", [jsonb, jsonb], jsonb, (a, b) => new Jsonb(concatenateJson(a.value, b.value))),
   scalar(
     "-",
     [jsonb, text],
     jsonb,
-    (document, key) => new Jsonb(deleteKeys(document.value, [key])),
+    (document, key) => new Jsonb(deleteKeys(document.value, (own) => own === key)),
   ),
   scalar(
     "-",
     [jsonb, textArray],
     jsonb,
-    (document, keys) => new Jsonb(deleteKeys(document.value, stringsOf(keys))),
+    (document, keys) => new Jsonb(deleteKeys(document.value, isTextOf(keys))),
   ),
   scalar(
     "-",
@@ -215,33 +198,12 @@ export const jsonOperators: readonly ScalarFunction[] = [
   ),
 ];
 
-function hasKey(value: JsonValue, key: string): boolean {
-  if (isJsonObject(value)) return value.has(key);
-  if (isJsonArray(value)) return value.includes(key);
-  return value === key;
-}
-
-/** An array that is long and the same for all rows has been given a set. */
-function hasAnyKey(value: JsonValue, keys: SqlArray): boolean {
-  const set = knownItemSet(keys);
-  if (set === undefined) return stringsOf(keys).some(keysOf(value));
-  const own = isJsonObject(value) ? [...value.keys()] : isJsonArray(value) ? value : [value];
-  return own.some((key) => typeof key === "string" && set.has(key));
-}
-
-/** `hasKey` for many keys. */
-function keysOf(value: JsonValue): (key: string) => boolean {
-  if (!isJsonArray(value) || value.length < 64) return (key) => hasKey(value, key);
-  const items = new Set(value);
-  return (key) => items.has(key);
-}
-
 /** The steps of a path along which a document is changed; null ones fail where they are reached. */
-function changePath(path: SqlArray): (string | null)[] {
+function changePath(path: SqlArray): readonly (string | null)[] {
   if (path.dimensions.length > 1) {
     throw new SqlError("array_subscript_error", "wrong number of array subscripts");
   }
-  return path.items.map((step) => (typeof step === "string" ? step : null));
+  return path.items as readonly (string | null)[];
 }
 
 function pairs(
@@ -427,6 +389,7 @@ function objectEntries(array: SqlArray): [string, JsonValue][] {
   if (array.items.length % 2 !== 0) {
     throw new SqlError("array_subscript_error", "array must have even number of elements");
   }
+  spendPatienceOnMembers(array.items.length);
   const entries: [string, JsonValue][] = [];
   for (let index = 0; index < array.items.length; index += 2) {
     const value = array.items[index + 1];
@@ -442,6 +405,7 @@ function zipEntries(keys: SqlArray, values: SqlArray): [string, JsonValue][] {
   if (keys.items.length !== values.items.length) {
     throw new SqlError("array_subscript_error", "mismatched array dimensions");
   }
+  spendPatienceOnMembers(2 * keys.items.length);
   return keys.items.map((key, index) => {
     const value = values.items[index];
     return [keyOf(key), typeof value === "string" ? value : null];

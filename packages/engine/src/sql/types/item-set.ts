@@ -1,6 +1,7 @@
 import { allSteps, stepLength, type Steps } from "#base/steps.ts";
 import { hashKeyFor, type HashKey } from "./compare.ts";
 import type { Datum, SqlArray } from "./datum.ts";
+import { spendPatience, spendPatienceOnMembers } from "./patience.ts";
 
 /** One set of a million grows in strides of tens of milliseconds, and ends at sixteen millions. */
 const partsOfLong = 256;
@@ -64,6 +65,9 @@ function partOf(key: unknown): number {
 /** To keep the set of a shorter array for the next row would take as long as to go through it. */
 export const keptItemsMin = 32;
 
+/** Of patience, to look a value up in a large set. */
+export const lookupSteps = 10;
+
 const known = new WeakMap<SqlArray, ItemSet>();
 
 /** The set of an array's elements, once it has been made. */
@@ -75,4 +79,25 @@ export function* itemSetSteps(array: SqlArray): Steps<ItemSet> {
   const set = yield* ItemSet.steps(array.items, array.elementTypeOid);
   known.set(array, set);
   return set;
+}
+
+/** Tells whether a value is among the items; null never is. A long array is mostly the same for all rows, so its set is kept with it. */
+export function isItemOf(array: SqlArray, hashKey: HashKey): (value: Datum) => boolean {
+  const { items } = array;
+  if (items.length < keptItemsMin) {
+    const keys = new Set<unknown>();
+    for (const item of items) if (item !== null) keys.add(hashKey(item));
+    return (value) => value !== null && keys.has(hashKey(value));
+  }
+  if (!known.has(array)) spendPatienceOnMembers(items.length);
+  const set = known.get(array) ?? allSteps(itemSetSteps(array));
+  return (value) => {
+    spendPatience(lookupSteps);
+    return value !== null && set.has(value);
+  };
+}
+
+/** The same for an array of texts. */
+export function isTextOf(array: SqlArray): (text: string) => boolean {
+  return isItemOf(array, (text) => text);
 }

@@ -1,7 +1,14 @@
 import { SqlError } from "#base/errors.ts";
-import type { JsonValue } from "./datum.ts";
-import { filterJsonObject, isJsonArray, isJsonObject, jsonObject } from "./json-text.ts";
+import type { JsonObject, JsonValue } from "./datum.ts";
+import {
+  filterJsonObject,
+  inKeyOrder,
+  isJsonArray,
+  isJsonObject,
+  jsonObject,
+} from "./json-text.ts";
 import { Numeric, compareNumeric, formatNumeric, trimScale } from "./numeric.ts";
+import { spendPatience, spendPatienceOnMembers } from "./patience.ts";
 
 /** Looking into JSON documents and making changed copies of them. */
 
@@ -73,7 +80,10 @@ function itemsByScalar(items: readonly JsonValue[]): (wanted: JsonValue) => read
 function visitScalars(value: JsonValue, visit: (key: unknown) => void): void {
   if (isJsonArray(value) || isJsonObject(value)) {
     for (const inner of value.values()) visitScalars(inner, visit);
-  } else visit(value instanceof Numeric ? formatNumeric(trimScale(value)) : value);
+    return;
+  }
+  spendPatienceOnMembers(1);
+  visit(value instanceof Numeric ? formatNumeric(trimScale(value)) : value);
 }
 
 function isContainer(value: JsonValue): boolean {
@@ -96,14 +106,22 @@ export function containsJson(left: JsonValue, right: JsonValue): boolean {
 export function containsPart(left: JsonValue, right: JsonValue): boolean {
   if (isJsonObject(left) && isJsonObject(right)) {
     for (const [key, wanted] of right) {
+      if (right.size > searchesMax) spendPatienceOnMembers(1);
       const have = left.get(key);
       if (have === undefined || !containsPart(have, wanted)) return false;
     }
     return true;
   }
   if (isJsonArray(left) && isJsonArray(right)) {
-    const mayContain = right.length > searchesMax ? itemsByScalar(left) : () => left;
-    return right.every((wanted) => mayContain(wanted).some((item) => containsPart(item, wanted)));
+    if (right.length <= searchesMax)
+      return right.every((wanted) => left.some((item) => containsPart(item, wanted)));
+    const mayContain = itemsByScalar(left);
+    return right.every((wanted) =>
+      mayContain(wanted).some((item) => {
+        spendPatience(1);
+        return containsPart(item, wanted);
+      }),
+    );
   }
   if (isContainer(left) || isContainer(right)) return false;
   return equalScalars(left, right);
@@ -113,20 +131,27 @@ function invalid(message: string): SqlError {
   return new SqlError("invalid_parameter_value", message);
 }
 
+/** Comes before a changed copy is made. That of an array is quick, and what lies deeper is shared. */
+function spendPatienceOnCopy(value: JsonValue): void {
+  if (isJsonObject(value)) spendPatienceOnMembers(value.size);
+}
+
 export function concatenateJson(left: JsonValue, right: JsonValue): JsonValue {
+  spendPatienceOnCopy(left);
+  spendPatienceOnCopy(right);
   if (isJsonObject(left) && isJsonObject(right)) return jsonObject([...left, ...right]);
   const asItems = (value: JsonValue): readonly JsonValue[] =>
     isJsonArray(value) ? value : [value];
   return [...asItems(left), ...asItems(right)];
 }
 
-export function deleteKeys(value: JsonValue, keys: readonly string[]): JsonValue {
-  const gone = new Set(keys);
+export function deleteKeys(value: JsonValue, isGone: (key: string) => boolean): JsonValue {
+  spendPatienceOnCopy(value);
   if (isJsonObject(value)) {
-    return filterJsonObject(value, (key) => !gone.has(key));
+    return filterJsonObject(value, (key) => !isGone(key));
   }
   if (isJsonArray(value)) {
-    return value.filter((item) => typeof item !== "string" || !gone.has(item));
+    return value.filter((item) => typeof item !== "string" || !isGone(item));
   }
   throw invalid("cannot delete from scalar");
 }
@@ -161,6 +186,12 @@ interface PathChange {
   missing: ((before: boolean) => JsonValue) | undefined;
 }
 
+function withMember(object: JsonObject, key: string, value: JsonValue): JsonObject {
+  return object.has(key)
+    ? inKeyOrder(new Map(object).set(key, value))
+    : jsonObject([...object, [key, value]]);
+}
+
 function changeAt(
   value: JsonValue,
   steps: readonly (string | null)[],
@@ -174,14 +205,15 @@ function changeAt(
   }
   const isLast = depth === steps.length - 1;
   if (isJsonObject(value)) {
+    spendPatienceOnCopy(value);
     const have = value.get(step);
     if (!isLast) {
       if (have === undefined) return value;
-      return jsonObject([...value, [step, changeAt(have, steps, depth + 1, change)]]);
+      return withMember(value, step, changeAt(have, steps, depth + 1, change));
     }
     const next = change.member(have);
     if (next === undefined) return filterJsonObject(value, (key) => key !== step);
-    return jsonObject([...value, [step, next]]);
+    return withMember(value, step, next);
   }
   if (isJsonArray(value)) {
     const index = stepIndex(step, depth + 1);

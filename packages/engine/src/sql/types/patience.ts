@@ -1,6 +1,6 @@
 /*
- * The lengths of a text and a pattern do not say whether a match takes a microsecond or a second. So such a call is tried on the
- * event loop with an allowance of steps, and is made anew on a thread if that is used up. Steps are counted and not timed: the same
+ * The lengths of a text and a pattern do not say whether a match takes a microsecond or a second, nor does the size of a document
+ * say how much of it a call looks at. So such a call is tried on the event loop with an allowance of steps, and is made anew on a thread if that is used up. Steps are counted and not timed: the same
  * call always goes the same way.
  */
 
@@ -29,6 +29,11 @@ export function ifQuick<Result>(work: () => Result): Result | undefined {
 /** Counts steps, and leaves `ifQuick` if they are too many. Anywhere else it does nothing. */
 export function spendPatience(steps: number): void {
   if (stepsLeft !== Infinity && (stepsLeft -= steps) < 0) throw new OutOfPatience();
+}
+
+/** For so many members or items, each of which is put into a hash table or a new object. */
+export function spendPatienceOnMembers(count: number): void {
+  spendPatience(count * 25);
 }
 
 /** Leaves `ifQuick`. Anywhere else it does nothing. */

@@ -22,6 +22,7 @@ import {
   memberOf,
 } from "./json-operations.ts";
 import { countParts, formatJson, isJsonArray, isJsonObject, isLarge } from "./json-text.ts";
+import { losePatience, spendPatienceOnMembers } from "./patience.ts";
 import { formatStoredJson, formattedBytesMax } from "./stored-json-text.ts";
 
 /** To decode a document takes about as long as so many searches in its bytes. */
@@ -61,6 +62,7 @@ export class StoredJsonb extends Jsonb {
   }
 
   override get value(): JsonValue {
+    if (this.isLongToDecode) losePatience();
     if (this.#decoded === undefined) this.#decoded = readJson(this.#reader());
     return this.#decoded;
   }
@@ -248,6 +250,7 @@ export function containsDocument(document: Jsonb, wanted: JsonValue): boolean {
   if (!isSearchable(document)) return containsJson(document.value, wanted);
   if (!isJsonObject(wanted)) return false;
   for (const [key, item] of wanted) {
+    if (wanted.size > searchesMax) spendPatienceOnMembers(1);
     const member = memberOfDocument(document, key);
     if (member === undefined) return false;
     const isContained = isSearchable(member)

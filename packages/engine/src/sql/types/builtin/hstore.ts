@@ -7,6 +7,7 @@ import type { Datum, SqlArray } from "#sql/types/datum.ts";
 import { json, jsonb, textArray, type ArgType } from "#sql/types/define.ts";
 import { formatPairs, parsePairs, type Pair } from "#sql/types/hstore-text.ts";
 import { formatJson, jsonObject, jsonObjectSteps } from "#sql/types/json-text.ts";
+import { spendPatienceOnMembers } from "#sql/types/patience.ts";
 import { defineType } from "#sql/types/sql-type.ts";
 import { decodeText } from "#sql/types/utf8.ts";
 import { jsonb as jsonbType } from "./jsonb.ts";
@@ -40,6 +41,7 @@ export function hstoreOfArray({ items, dimensions }: SqlArray): Jsonb {
   if (dimensions.length > 2) throw refuse("wrong number of array subscripts");
   if ((dimensions[1]?.length ?? 2) !== 2) throw refuse("array must have two columns");
   if (items.length % 2 === 1) throw refuse("array must have even number of elements");
+  spendPatienceOnMembers(items.length);
   return hstoreOf(items.flatMap((key, at) => (at % 2 === 0 ? [pairOf(key, items[at + 1])] : [])));
 }
 

@@ -11,6 +11,7 @@ import {
   remainderNumeric,
   subtractNumeric,
 } from "#sql/types/numeric-arithmetic.ts";
+import { spendPatience } from "#sql/types/patience.ts";
 import { int4Max, int4Min } from "#sql/types/scalar-text.ts";
 import { compareItems, type PathItem, type Truth } from "./compare.ts";
 import { costOf, costOfPair } from "./costs.ts";
@@ -28,6 +29,9 @@ import {
 
 /** Items that one evaluation may come by. It is done in one go, and others wait for about 100 ms while it meets so many. */
 const visitsMax = 500_000;
+
+/** Of patience. */
+const visitSteps = 15;
 
 /** What takes longer counts as so many items. */
 const dateTimeVisits = 20;
@@ -253,6 +257,7 @@ class PathEvaluation {
   }
 
   #visit(count = 1): void {
+    spendPatience(count * visitSteps);
     this.#visits += count;
     if (this.#visits <= visitsMax) return;
     throw new SqlError("program_limit_exceeded", "jsonpath query has too much to look through", {
