@@ -107,14 +107,13 @@ export function callSizesOf(fn: ScalarFunction | SetReturningFunction): CallSize
   return argTypes.length > 1 && argTypes[1] !== oids.int4 ? ofMatch : undefined;
 }
 
-/** Of which stored documents a function needs all at this place of its arguments. Those that count all parts see to that themselves. */
+/** Of which stored documents a function needs all at this place of its arguments. Those with other sizes than `ofUsedParts` see to that themselves. */
 export function documentsDecodedBy(
   fn: ScalarFunction,
   place: number,
 ): "none" | "all" | "allButObjects" {
   const { name } = fn;
-  const counted = callSizesOf(fn)?.countsParts ?? "used";
-  if (seeking.has(name) || counted !== "used") return "none";
+  if (seeking.has(name) || (callSizesOf(fn) ?? ofUsedParts) !== ofUsedParts) return "none";
   const isSearched = name === "<@" ? place === 1 : (name === "@>" || name === "?") && place === 0;
   return isSearched ? "allButObjects" : "all";
 }

@@ -99,5 +99,5 @@ export function isItemOf(array: SqlArray, hashKey: HashKey): (value: Datum) => b
 
 /** The same for an array of texts. */
 export function isTextOf(array: SqlArray): (text: string) => boolean {
-  return isItemOf(array, (text) => text);
+  return isItemOf(array, String);
 }

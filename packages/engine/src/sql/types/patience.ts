@@ -1,7 +1,7 @@
 /*
  * The lengths of a text and a pattern do not say whether a match takes a microsecond or a second, nor does the size of a document
- * say how much of it a call looks at. So such a call is tried on the event loop with an allowance of steps, and is made anew on a thread if that is used up. Steps are counted and not timed: the same
- * call always goes the same way.
+ * say how much of it a call looks at. So such a call is tried on the event loop with an allowance of steps, and is made anew on a
+ * thread if that is used up. Steps are counted and not timed: the same call always goes the same way.
  */
 
 /** A step is one of a search, some 20 ns. */
