@@ -187,6 +187,7 @@ function arrayElements(
 
 /** `a = 1 OR a = 2 OR a IN (3, 4)`: one list of values for one column. */
 function alternatives(condition: Or, parts: KeyParts): KeyComparison | undefined {
+  if (condition.args.length > arrayKeysMax) return undefined;
   const values: Expression[] = [];
   let columnId: number | undefined;
   for (const arg of condition.args) {

@@ -29,7 +29,7 @@ const selects = [
 
 test.for(selects)("%s is a %s, also where it is too long to be searched", ([text, expected]) => {
   expect(need(text)).toBe(expected);
-  expect(need(`${text} /* ${"x".repeat(2 ** 20)} */`)).toBe(expected);
+  expect(need(`${text} /* ${"x".repeat(2 ** 22)} */`)).toBe(expected);
 });
 
 test("several statements need what the most demanding one needs", () => {

@@ -126,7 +126,7 @@ const leaves: ReadonlySet<string> = new Set(["A_Const", "ColumnRef", "name"]);
 /** A SELECT without any of these has none of the nodes below. */
 const changingWords = /(?:insert|update|delete|share|into)\b/i;
 /** Longer texts are mostly a few long values, which the search has to go through and a pass over the tree has not. */
-const searchedLengthMax = 1024 * 1024;
+const searchedLengthMax = 4 * 1024 * 1024;
 
 const changing: ReadonlySet<string> = new Set([
   "InsertStmt",

@@ -102,8 +102,12 @@ export class RowByRow {
     this.#compiled = compiled;
     this.#slots = slotsOf(expression);
     if (this.#slots.length !== 1 || isHeavy(compiled) || !isOfRowAlone(expression)) return;
-    const reads = (typeOid: number): boolean =>
-      someExpression(expression, (one) => one.kind === "column" && one.result.type.oid === typeOid);
+    const typeOids = new Set<number>();
+    someExpression(expression, (one) => {
+      if (one.kind === "column") typeOids.add(one.result.type.oid);
+      return false;
+    });
+    const reads = (typeOid: number): boolean => typeOids.has(typeOid);
     // A cache takes -0 for 0.
     if (reads(oids.float4) || reads(oids.float8)) return;
     this.#decidingSlot = this.#slots[0];
