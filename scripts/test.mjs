@@ -129,8 +129,7 @@ async function browser(tally) {
 
 /** Each counts what it finds in a tally of its own. */
 const steps = {
-  check: (tally) =>
-    counted(tally, run("nice", ["-n", "19", process.execPath, "scripts/check.mjs"])),
+  check: (tally) => counted(tally, run("nice", [process.execPath, "scripts/check.mjs"])),
   async unit(tally) {
     const given = process.env.HOLO_TEST_POSTGRES_URL;
     const oracle = given === undefined ? await startOracle() : undefined;
@@ -161,15 +160,14 @@ const steps = {
 };
 
 /**
- * Each stage is a list of lanes that run side by side. The simulation has a time of its own, so it can take what the build and real
- * processes leave. Browser tests watch time pass on real nodes and come first whenever they want a processor. Only the checks,
- * which have no timeouts, can live on the rest.
+ * Each stage is a list of lanes that run side by side. The checks take what unit tests leave while they wait. The simulation has a time of its own, so it can take what the build and real
+ * processes leave. Browser tests watch time pass on real nodes, and get the machine to themselves.
  */
 const stages = [
-  [["unit"]],
+  [["check"], ["unit"]],
   [["simulation"], ["build", "compat", "nemesis", "process"]],
   [["package"]],
-  [["check"], ["browser"]],
+  [["browser"]],
 ];
 
 const totals = { passed: 0, failed: 0, skipped: 0 };
