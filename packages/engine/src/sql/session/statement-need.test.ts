@@ -5,7 +5,7 @@ import { needOfAll } from "./statement-need.ts";
 beforeAll(loadParser);
 
 function need(text: string): string {
-  const { kind, goesAhead } = needOfAll(parseStatements(text, { statementLengthMax: 2 ** 21 }));
+  const { kind, goesAhead } = needOfAll(parseStatements(text, { statementLengthMax: 2 ** 23 }));
   return goesAhead ? `${kind}, ahead` : kind;
 }
 
