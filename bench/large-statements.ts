@@ -72,6 +72,14 @@ export const largeStatements: readonly LargeStatement[] = [
     text: "SELECT count(*) FROM tagged WHERE tags && $1",
     values: [`{${list(1_000_000, String)}}`],
   })),
+  withValues("a jsonb without 1,000,000 keys", () => ({
+    text: "SELECT jsonb_build_object(id, 1) - $1::text[] FROM points WHERE id < 10",
+    values: [`{${list(1_000_000, String)}}`],
+  })),
+  withValues("a jsonb with 100,000 keys, changed", () => ({
+    text: `SELECT (jsonb_set($1::jsonb, '{7}', '0') || '{"a": 1}') #- '{8}' ? '7'`,
+    values: [`{${list(100_000, (at) => `"${at}": ${at}`)}}`],
+  })),
   withValues("= ANY of 1,000,000 numbers", () => ({
     text: "SELECT count(*) FROM points WHERE id = ANY ($1::int[])",
     values: [`{${list(1_000_000, String)}}`],
@@ -174,6 +182,10 @@ export const largeStatements: readonly LargeStatement[] = [
     "calls on the same",
     () => `SELECT jsonb_array_length(body), body -> -1, jsonb_set(body, '{0,at}', '7') #> '{0}' FROM kept_documents;
       SELECT count(*) FROM kept_documents, jsonb_array_elements(body)`,
+  ),
+  text(
+    "searches in the same, by @> and by a path",
+    () => `SELECT body @> '[{"at": -1}]', body @? '$[0 to 49999] ? (@.at < 0)' FROM kept_documents`,
   ),
   text(
     "a join on the same",

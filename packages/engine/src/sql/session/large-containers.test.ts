@@ -38,6 +38,7 @@ test.each([
   ["jsonb_set(deep, '{wide,k7}', '0') #>> '{wide,k7}'", "0"],
   ["deep #- '{wide,k7}' #>> '{wide,k7}'", null],
   ["list @> list", "t"],
+  ["list @> '[21000, 20999, 0]'", "f"],
   ["wide <@ (deep -> 'wide')", "t"],
   ["wide @> ANY (ARRAY['[]', wide])", "t"],
   ["to_jsonb(keys) ?& keys", "t"],

@@ -56,6 +56,9 @@ function equalScalars(left: JsonValue, right: JsonValue): boolean {
 /** With more items to look for, those of an array are indexed first. */
 const searchesMax = 16;
 
+/** Of patience, to try whether an item contains a value. */
+const itemSteps = 10;
+
 /** For a value, the items that may contain it: those that have the rarest of its scalars somewhere. */
 function itemsByScalar(items: readonly JsonValue[]): (wanted: JsonValue) => readonly JsonValue[] {
   const byScalar = new Map<unknown, JsonValue[]>();
@@ -113,12 +116,10 @@ export function containsPart(left: JsonValue, right: JsonValue): boolean {
     return true;
   }
   if (isJsonArray(left) && isJsonArray(right)) {
-    if (right.length <= searchesMax)
-      return right.every((wanted) => left.some((item) => containsPart(item, wanted)));
-    const mayContain = itemsByScalar(left);
+    const mayContain = right.length > searchesMax ? itemsByScalar(left) : () => left;
     return right.every((wanted) =>
       mayContain(wanted).some((item) => {
-        spendPatience(1);
+        spendPatience(itemSteps);
         return containsPart(item, wanted);
       }),
     );
