@@ -161,7 +161,7 @@ test.each(cases)("another node goes on with %s, from write %d", async (name, fil
 
 const seeds = Array.from({ length: sampledCount(6) }, (_, at) => at);
 
-test.each(sampled(seeds))(
+test.each(seeds)(
   "no write is lost and no row converted twice, wherever it dies: seed %d",
   async (seed) => {
     const opened = await open();
