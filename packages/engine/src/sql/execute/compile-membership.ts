@@ -4,7 +4,13 @@ import { isInteger, oids } from "#sql/types/builtin-types.ts";
 import { looksUpItems } from "#sql/types/call-size.ts";
 import { SqlArray } from "#sql/types/datum.ts";
 import type { Datum } from "#sql/types/datum.ts";
-import { ItemSet, itemSetSteps, keptItemsMin, knownItemSet } from "#sql/types/item-set.ts";
+import {
+  ItemSet,
+  itemsAtOnce,
+  itemSetSteps,
+  keptItemsMin,
+  knownItemSet,
+} from "#sql/types/item-set.ts";
 import type { ExpressionCompiler } from "./compile-expression.ts";
 import type { Evaluator, Frame } from "./frame.ts";
 import { asLongCall } from "./long-calls.ts";
@@ -12,9 +18,6 @@ import type { StatementRun } from "./statement-run.ts";
 
 /** Shorter lists are compared one by one. */
 export const hashedListMin = 9;
-
-/** Items that are made into a set at once; of more, others have their turn meanwhile. */
-const itemsAtOnce = 16_384;
 
 /** Types whose equal values have equal hashes, once an integer is widened to the bigint that it is compared with. */
 const families: readonly (readonly number[])[] = [

@@ -81,9 +81,7 @@ test.each([
   });
   onTestFinished(() => spy.mockRestore());
   const query = `SELECT count(*) FROM t WHERE ${condition}`;
-  expect(
-    await withValues(query, `'{${list(20_000, String)},${list(5_000, (at) => -9 - at)}}'`),
-  ).toEqual([[count]]);
+  expect(await withValues(query, `'{${list(20_000, String)}}'`)).toEqual([[count]]);
   expect(turnCounts).toHaveLength(1);
   expect(turnCounts[0]).toBeGreaterThan(1);
 });

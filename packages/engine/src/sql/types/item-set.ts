@@ -1,7 +1,7 @@
 import { allSteps, stepLength, type Steps } from "#base/steps.ts";
 import { hashKeyFor, type HashKey } from "./compare.ts";
 import type { Datum, SqlArray } from "./datum.ts";
-import { spendPatience, spendPatienceOnMembers } from "./patience.ts";
+import { losePatience, spendPatience } from "./patience.ts";
 
 /** One set of a million grows in strides of tens of milliseconds, and ends at sixteen millions. */
 const partsOfLong = 256;
@@ -65,6 +65,9 @@ function partOf(key: unknown): number {
 /** To keep the set of a shorter array for the next row would take as long as to go through it. */
 export const keptItemsMin = 32;
 
+/** Items that are made into a set at once; of more, others have their turn meanwhile. */
+export const itemsAtOnce = 16_384;
+
 /** Of patience, to look a value up in a large set. */
 export const lookupSteps = 10;
 
@@ -89,7 +92,7 @@ export function isItemOf(array: SqlArray, hashKey: HashKey): (value: Datum) => b
     for (const item of items) if (item !== null) keys.add(hashKey(item));
     return (value) => value !== null && keys.has(hashKey(value));
   }
-  if (!known.has(array)) spendPatienceOnMembers(items.length);
+  if (items.length > itemsAtOnce && !known.has(array)) losePatience();
   const set = known.get(array) ?? allSteps(itemSetSteps(array));
   return (value) => {
     spendPatience(lookupSteps);

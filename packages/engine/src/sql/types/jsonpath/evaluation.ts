@@ -27,7 +27,7 @@ import {
   type SubscriptRange,
 } from "./tree.ts";
 
-/** Items that one evaluation may come by. It is done in one go, and others wait for about 100 ms while it meets so many. */
+/** Items that one evaluation may come by. Where it cannot go to a thread, others wait for about 100 ms while it meets so many. */
 const visitsMax = 500_000;
 
 /** Of patience. */
