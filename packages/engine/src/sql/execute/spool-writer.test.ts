@@ -60,7 +60,6 @@ test.each(
       { text: "UPDATE t SET u = -u WHERE u <> 3450", isServed: false },
       { text: "WITH gone AS (DELETE FROM t WHERE id = 3480) UPDATE t SET v = 1", isServed: false },
     ],
-    1,
   ),
 )("gives what objects give, %#: $text", async ({ text, key = "PRIMARY KEY", isServed }) => {
   const both = await openTwins();

@@ -53,7 +53,7 @@ test.each(
   ]);
 });
 
-test.each(sampled(["READ COMMITTED", "SERIALIZABLE"]))(
+test.each(["READ COMMITTED", "SERIALIZABLE"])(
   "an upsert under %s reads the long rows that are there a few at a time",
   async (isolation) => {
     const query = await open();

@@ -207,7 +207,6 @@ test.each(
       ["another table", "ALTER TABLE other ADD x int", {}],
       ["a table with a job", "CREATE INDEX ON t (u)", {}],
     ],
-    1,
   ),
 )("no writer waits for promises to run out, at a change of %s", async (_, text, knobs) => {
   const { cluster, migrate, time, keepWriting, checkIndexes } = await open(knobs);
