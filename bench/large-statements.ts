@@ -207,6 +207,12 @@ export const largeStatements: readonly LargeStatement[] = [
     () => `SELECT count(*) FROM unnest(array_fill(1, '{1000000}'));
       SELECT count(*) FROM kept_documents, jsonb_array_elements_text(body)`,
   ),
+  undone(
+    "a stored array of 500,000 texts: read, changed and copied",
+    () => `SELECT cardinality(list), list[7] FROM kept_arrays WHERE id = 1;
+      UPDATE kept_arrays SET id = 2; UPDATE kept_arrays SET list[7] = ''`,
+  ),
+  text("the same in a binary COPY TO", () => "COPY kept_arrays TO STDOUT BINARY"),
   text("a stored jsonb in COPY TO", () => "COPY kept_documents TO STDOUT"),
   {
     name: "COPY of 200 rows of 100 kB",
@@ -357,6 +363,8 @@ INSERT INTO tagged SELECT g, ARRAY[g::text] FROM generate_series(1, 1000) g;
 CREATE TABLE documents (id int, body jsonb);
 CREATE TABLE kept_documents (id int PRIMARY KEY, body jsonb);
 INSERT INTO kept_documents SELECT 1, jsonb_agg(jsonb_build_object('at', g, 'name', 'row ' || g)) FROM generate_series(1, 100000) g;
+CREATE TABLE kept_arrays (id int PRIMARY KEY, list text[]);
+INSERT INTO kept_arrays SELECT 1, array_agg(g::text) FROM generate_series(1, 500000) g;
 CREATE TABLE points (id int PRIMARY KEY, body text NOT NULL);
 INSERT INTO points SELECT g, 'body ' || g FROM generate_series(0, 999) g;
 CREATE TABLE locked (id int PRIMARY KEY);

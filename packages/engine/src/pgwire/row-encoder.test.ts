@@ -1,16 +1,16 @@
-import { expect, test } from "vitest";
+import { expect, test, vi } from "vitest";
 import { arrayOf } from "#sql/types/array-text.ts";
 import { oids } from "#sql/types/builtin-types.ts";
-import { Jsonb } from "#sql/types/datum.ts";
+import { Jsonb, SqlArray } from "#sql/types/datum.ts";
 import { defaultFormatSettings, emptyCatalogLookup } from "#sql/types/format-settings.ts";
 import { getType } from "#sql/types/type.ts";
 import { MessageWriter } from "./message-writer.ts";
 import { RowEncoder } from "./row-encoder.ts";
 
 test.each([0, 1] as const)(
-  "a row whose texts take long is prepared in steps, and is the same as without, in format %i",
+  "a row whose values take long is prepared in steps, and is the same as without, in format %i",
   (format) => {
-    const columns = [oids.int4, oids.jsonb, oids.int4Array].map((oid) => ({
+    const columns = [oids.int4, oids.jsonb, oids.int4Array, oids.int4Array].map((oid) => ({
       name: "c",
       type: getType(oid),
       typmod: -1,
@@ -22,10 +22,11 @@ test.each([0, 1] as const)(
       transactionTimestamp: 0n,
       catalog: emptyCatalogLookup,
     };
-    const encoder = new RowEncoder(columns, [format, format, 0], context);
+    const encoder = new RowEncoder(columns, [format, format, 0, format], context);
     const rowOf = (length: number) => {
       const numbers = Array.from({ length }, (_, at) => at);
-      return [length, new Jsonb(numbers.map(String)), arrayOf(oids.int4, numbers)];
+      const list = arrayOf(oids.int4, numbers);
+      return [length, new Jsonb(numbers.map(String)), list, list];
     };
     const written = (row: ReturnType<typeof rowOf>): string => {
       const writer = new MessageWriter();
@@ -38,7 +39,11 @@ test.each([0, 1] as const)(
     const plain = written(large);
     const steps = encoder.prepare(large);
     expect([...(steps ?? [])].length).toBeGreaterThan(90);
+    // What is sent has been made beforehand.
+    const items = vi.spyOn(SqlArray.prototype, "items", "get");
     expect(written(large)).toBe(plain);
+    expect(items).not.toHaveBeenCalled();
+    items.mockRestore();
     // A row that was prepared and never written says nothing of the next.
     Array.from(encoder.prepare(large) ?? []);
     expect(written(rowOf(3))).toContain('["0", "1", "2"]');

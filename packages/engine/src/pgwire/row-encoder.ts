@@ -5,7 +5,7 @@ import type { OutputColumn } from "#sql/bind/query-plan.ts";
 import { timestampInfinity } from "#sql/types/datum.ts";
 import type { Datum, Row } from "#sql/types/datum.ts";
 import type { InputContext } from "#sql/types/format-settings.ts";
-import { RowTexts } from "#sql/types/row-texts.ts";
+import { PreparedRow } from "#sql/types/prepared-row.ts";
 import { writeBinary } from "#sql/types/type-parts.ts";
 import type { SqlType } from "#sql/types/type.ts";
 import { dataRowType } from "./backend-messages.ts";
@@ -14,32 +14,26 @@ import type { MessageWriter } from "./message-writer.ts";
 /** Writes one value that is not null: its 4-byte length, then the value. */
 type ColumnWriter = (writer: MessageWriter, datum: Datum) => void;
 
-/** The text of a column's value, if it was made beforehand. */
-type PreparedText = (datum: Datum) => string | undefined;
-
 /** Writes rows of one shape as DataRow messages; how each column is written is chosen once. */
 export class RowEncoder {
   readonly #columns: readonly ColumnWriter[];
-  readonly #texts: RowTexts;
+  readonly #prepared: PreparedRow;
 
   constructor(
     columns: readonly OutputColumn[],
     formats: readonly (0 | 1)[] | undefined,
     context: InputContext,
   ) {
-    const withTexts = columns.map(({ type }, index) =>
-      formats?.[index] === 1 && type.binary?.ofText === undefined ? undefined : type,
+    const types = columns.map(({ type }) => type);
+    this.#prepared = new PreparedRow(types, context, formats);
+    this.#columns = types.map((type, index) =>
+      (formats?.[index] === 1 ? binaryWriter : textWriter)(type, context, this.#prepared, index),
     );
-    this.#texts = new RowTexts(withTexts, context);
-    this.#columns = columns.map(({ type }, index) => {
-      const prepared = (datum: Datum) => this.#texts.of(index, datum);
-      return (formats?.[index] === 1 ? binaryWriter : textWriter)(type, context, prepared);
-    });
   }
 
-  /** Makes the texts that take long, for `write`. Undefined: there are none. */
+  /** Makes the forms that take long, for `write`. Undefined: there are none. */
   prepare(row: Row): Steps<void> | undefined {
-    return this.#texts.prepare(row);
+    return this.#prepared.prepare(row);
   }
 
   /** A row of a binary COPY has the same form, in a message of another type. */
@@ -56,28 +50,34 @@ export class RowEncoder {
       else write(writer, datum);
     }
     writer.end();
-    this.#texts.clear();
+    this.#prepared.clear();
   }
 }
 
 function textWriter(
   { text: { direct, formatter } }: SqlType,
   context: InputContext,
-  prepared: PreparedText,
+  prepared: PreparedRow,
+  index: number,
 ): ColumnWriter {
   if (direct !== undefined) return directTexts[direct];
   const format = formatter(context);
-  return (writer, datum) => writer.textValue(prepared(datum) ?? format(datum));
+  return (writer, datum) => writer.textValue(prepared.textOf(index, datum) ?? format(datum));
 }
 
-function binaryWriter(type: SqlType, context: InputContext, prepared: PreparedText): ColumnWriter {
+function binaryWriter(
+  type: SqlType,
+  context: InputContext,
+  prepared: PreparedRow,
+  index: number,
+): ColumnWriter {
   const { direct, isText } = type.binary ?? {};
   if (direct !== undefined) return directBinaries[direct];
   // Both formats are the same, in the client's encoding.
-  if (isText === true) return textWriter(type, context, prepared);
+  if (isText === true) return textWriter(type, context, prepared, index);
   return (writer, datum) => {
-    const text = prepared(datum);
-    const made = text === undefined ? undefined : type.binary?.ofText?.(text);
+    const text = prepared.textOf(index, datum);
+    const made = text === undefined ? prepared.bytesOf(index, datum) : type.binary?.ofText?.(text);
     const bytes = made ?? writeBinary(type, datum, context);
     writer.int32(bytes.length);
     writer.bytes(bytes);

@@ -7,9 +7,11 @@ import type { Span } from "#base/ids.ts";
 import { readsColumn, type IndexDescriptor, type TableDescriptor } from "#catalog/descriptor.ts";
 import type { KvTransaction } from "#kv/api.ts";
 import type { Datum, Row } from "#sql/types/datum.ts";
+import { decodeInSteps, isLongToDecode } from "#sql/types/undecoded.ts";
 import { keyText } from "./constraint-errors.ts";
 import { countKeys } from "./count-keys.ts";
 import { placeOfDeferrable } from "./index-place.ts";
+import { inSteps } from "./pacer.ts";
 import type { PieceReading, ReadRows } from "./piece-reading.ts";
 import { tableCodec } from "./row-codec.ts";
 import type { IndexCodec, RowDecoder, StoredRow, TableCodec } from "./row-codec.ts";
@@ -94,6 +96,7 @@ export class IndexFiller {
   }
 
   async #addTerms(values: Row, key: Uint8Array, entries: SortedEntries): Promise<void> {
+    if (values.some(isLongToDecode)) await inSteps(decodeInSteps(values), this.#run.pacer);
     let count = 0;
     for (const entry of this.#codec.termEntries(this.#indexCodec, values, key)) {
       if (entry !== undefined) entries.add(entry);

@@ -12,7 +12,7 @@ import type {
   Subquery,
 } from "#sql/bind/expression.ts";
 import { isRowValue } from "#sql/bind/row-attributes.ts";
-import { callSizesOf, documentsDecodedBy } from "#sql/types/call-size.ts";
+import { callSizesOf, documentsDecodedBy, needsItems } from "#sql/types/call-size.ts";
 import { comparatorFor } from "#sql/types/compare.ts";
 import type { Datum } from "#sql/types/datum.ts";
 import { oids } from "#sql/types/builtin-types.ts";
@@ -72,6 +72,10 @@ export function compileExpression(
 ): Evaluator {
   const compile = (part: Expression): Evaluator => {
     const evaluator = compiler.compiled?.get(part) ?? compileExpression(part, compiler, operand);
+    if (mayBeStoredArray(part) && looksIntoArrays(expression)) {
+      compiler.noteLongCall?.();
+      return compileDecoded(evaluator, false);
+    }
     const isKept = isWorthKeeping(part) && compiler.changesSettings?.() !== true;
     return isKept ? keptForRun(evaluator) : evaluator;
   };
@@ -458,6 +462,23 @@ function compileRowComparison(
     }
     return isTieWanted;
   };
+}
+
+/** An array that any other kind gives was never stored, or has been decoded as its operand. */
+const givingStored: ReadonlySet<Expression["kind"]> = new Set([
+  "column",
+  "outer",
+  "field",
+  "subquery",
+  "case",
+]);
+
+function mayBeStoredArray({ kind, result }: Expression): boolean {
+  return result.type.category === "A" && givingStored.has(kind);
+}
+
+function looksIntoArrays(expression: Expression): boolean {
+  return expression.kind === "call" ? needsItems(expression.fn) : expression.kind !== "nullTest";
 }
 
 function mayBeStoredDocument({ kind, result }: Expression): boolean {

@@ -18,7 +18,7 @@ export function detachedResult(result: Datum, argTicks: number): Datum {
   if (typeof result === "string" || result instanceof Uint8Array) {
     return 2 * ticksOfSize(result.length) < argTicks ? detached(result) : result;
   }
-  if (!(result instanceof SqlArray) || result.items.length > fewItemsMax) return result;
+  if (!(result instanceof SqlArray) || result.itemCount > fewItemsMax) return result;
   const items = result.items.map((item) => detachedResult(item, argTicks));
   return new SqlArray(result.elementTypeOid, items, result.dimensions);
 }

@@ -1,6 +1,7 @@
 import { keyString } from "#base/bytes.ts";
 import type { Steps } from "#base/steps.ts";
 import type { Row } from "#sql/types/datum.ts";
+import { decodeInSteps } from "#sql/types/undecoded.ts";
 import type { Evaluation } from "./frame.ts";
 import type { IndexValues } from "./index-values.ts";
 import { inSteps } from "./pacer.ts";
@@ -102,6 +103,7 @@ export class IndexEntries {
   ): Steps<void> {
     let count = 0;
     for (const { codec, values } of found) {
+      yield* decodeInSteps(values);
       for (const entry of this.#codec.termEntries(codec, values, primaryKey)) {
         // Also once for each row, since many rows with some terms take as long as one with many.
         if (count++ % termsPerStep === 0) yield;

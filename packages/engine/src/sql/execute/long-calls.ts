@@ -9,11 +9,12 @@ import {
   shareOf,
   type CallSizes,
 } from "#sql/types/call-size.ts";
-import type { Datum, Row } from "#sql/types/datum.ts";
+import { Jsonb, type Datum, type Row } from "#sql/types/datum.ts";
 import { withDomainsInSteps } from "#sql/types/domain-parts.ts";
 import type { ScalarFunction, SetReturningFunction } from "#sql/types/function.ts";
 import { ifQuick } from "#sql/types/patience.ts";
-import { isLongToDecode } from "#sql/types/stored-jsonb.ts";
+import { isSearchable } from "#sql/types/stored-jsonb.ts";
+import { decodeInSteps, isLongToDecode } from "#sql/types/undecoded.ts";
 import { evaluateAll, finishCall } from "./compile-call.ts";
 import { detachedResult } from "./detached-part.ts";
 import { endAttempt, SuspendedSubquery } from "./frame.ts";
@@ -155,7 +156,7 @@ export function compileDomain(argument: Evaluator, domain: number): Evaluator {
   return cast;
 }
 
-/** The argument of a call that would decode a stored document in one go. A long one is decoded in steps before. */
+/** The operand of something that would decode a stored document or array in one go. A long one is decoded in steps before. */
 export function compileDecoded(argument: Evaluator, searchesObjects: boolean): Evaluator {
   const decoded: Evaluator = (row, frame) => {
     const { keptCalls } = frame;
@@ -164,10 +165,10 @@ export function compileDecoded(argument: Evaluator, searchesObjects: boolean): E
     const mark = keptCalls?.mark ?? 0;
     const value = argument(row, frame);
     if (!isLongToDecode(value) || !frame.takesSteps) return value;
-    if (searchesObjects && value.isSearchable) return value;
+    if (searchesObjects && value instanceof Jsonb && isSearchable(value)) return value;
     const kept = (frame.keptCalls ??= new KeptCalls());
     return suspendFor(
-      keeping(value.valueInSteps(), () => kept.keep(decoded, value, mark)),
+      keeping(decodeInSteps([value]), () => kept.keep(decoded, value, mark)),
       frame,
     );
   };
@@ -202,9 +203,8 @@ export function rowsOfCall(
   evaluation: Evaluation,
 ): Eventual<Iterable<Row>> {
   const { context, pacer } = evaluation;
-  const document = values.find(isLongToDecode);
-  if (document !== undefined) {
-    const decoding = inSteps(document.valueInSteps(), pacer);
+  if (values.some(isLongToDecode)) {
+    const decoding = inSteps(decodeInSteps(values), pacer);
     return decoding.then(() => rowsOfCall(fn, values, argTicks, evaluation));
   }
   const sizes = argTicks < ticksOfSize(quickSizeMin) ? undefined : callSizesOf(fn);

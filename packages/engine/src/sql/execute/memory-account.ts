@@ -4,7 +4,9 @@ import type { HeapWatch } from "#runtime/heap-watch.ts";
 import type { Datum, Row } from "#sql/types/datum.ts";
 import { Interval, Jsonb, SqlArray, SqlRange, SqlRecord } from "#sql/types/datum.ts";
 import { coefficientBytes, Numeric } from "#sql/types/numeric.ts";
+import { undecodedBytesOf } from "#sql/types/stored-array.ts";
 import { StoredJsonb } from "#sql/types/stored-jsonb.ts";
+import { getType } from "#sql/types/type.ts";
 
 /**
  * When a process's heap is full, it ends with all its sessions. These fractions of it say who gives way first. What sessions keep may stay
@@ -339,8 +341,14 @@ function measuredOnce<Value extends SqlArray | Jsonb>(
   return bytes;
 }
 
-function arrayBytes({ items }: SqlArray): number {
-  return items.reduce<number>((sum, item) => sum + datumBytes(item), 170);
+function arrayBytes(array: SqlArray): number {
+  const stored = undecodedBytesOf(array);
+  if (stored === undefined)
+    return array.items.reduce<number>((sum, item) => sum + datumBytes(item), 170);
+  // About what it takes when it is decoded, as it may be at any time.
+  const { byValue, category, length } = getType(array.elementTypeOid);
+  if (byValue) return 170 + (length < 8 ? 8 : 24) * array.itemCount;
+  return 170 + stored.length + (category === "S" ? datumOverheadBytes : 64) * array.itemCount;
 }
 
 function documentBytes({ value }: Jsonb): number {

@@ -47,20 +47,18 @@ const reads = `
   SELECT * FROM child`;
 
 test.each(
-  sampled(
-    [
-      { text: "UPDATE t SET v = v + 1", isServed: true },
-      { text: "UPDATE t SET v = v + 1", key: "PRIMARY KEY USING HASH", isServed: true },
-      { text: "UPDATE t SET v = CASE id WHEN 3480 THEN 1000 ELSE 0 END", isServed: true },
-      { text: "BEGIN ISOLATION LEVEL READ COMMITTED; UPDATE t SET v = 7; COMMIT", isServed: true },
-      { text: "DELETE FROM t WHERE id % 7 > 0", isServed: true },
-      { text: "DELETE FROM t WHERE id % 7 > 0", key: "PRIMARY KEY USING HASH", isServed: true },
-      { text: "DELETE FROM t WHERE id % 7 > 0", key: "", isServed: true },
-      { text: "UPDATE t SET parent = CASE id WHEN 3480 THEN 2 ELSE 1 END", isServed: false },
-      { text: "UPDATE t SET u = -u WHERE u <> 3450", isServed: false },
-      { text: "WITH gone AS (DELETE FROM t WHERE id = 3480) UPDATE t SET v = 1", isServed: false },
-    ],
-  ),
+  sampled([
+    { text: "UPDATE t SET v = v + 1", isServed: true },
+    { text: "UPDATE t SET v = v + 1", key: "PRIMARY KEY USING HASH", isServed: true },
+    { text: "UPDATE t SET v = CASE id WHEN 3480 THEN 1000 ELSE 0 END", isServed: true },
+    { text: "BEGIN ISOLATION LEVEL READ COMMITTED; UPDATE t SET v = 7; COMMIT", isServed: true },
+    { text: "DELETE FROM t WHERE id % 7 > 0", isServed: true },
+    { text: "DELETE FROM t WHERE id % 7 > 0", key: "PRIMARY KEY USING HASH", isServed: true },
+    { text: "DELETE FROM t WHERE id % 7 > 0", key: "", isServed: true },
+    { text: "UPDATE t SET parent = CASE id WHEN 3480 THEN 2 ELSE 1 END", isServed: false },
+    { text: "UPDATE t SET u = -u WHERE u <> 3450", isServed: false },
+    { text: "WITH gone AS (DELETE FROM t WHERE id = 3480) UPDATE t SET v = 1", isServed: false },
+  ]),
 )("gives what objects give, %#: $text", async ({ text, key = "PRIMARY KEY", isServed }) => {
   const both = await openTwins();
   const served = (["replace", "remove"] as const).map((name) =>

@@ -52,7 +52,7 @@ export function isLongDatum(datum: Datum): boolean {
   }
   if (datum instanceof StoredJsonb) return datum.bytes.length > stepCharacters;
   if (datum instanceof Jsonb) return isLarge(datum.value);
-  return datum instanceof SqlArray && datum.items.length > stepLength;
+  return datum instanceof SqlArray && datum.itemCount > stepLength;
 }
 
 /** Passes over a payload. */

@@ -6,6 +6,7 @@ import { indexesOf } from "#catalog/descriptor.ts";
 import type { IndexDescriptor, TableDescriptor } from "#catalog/descriptor.ts";
 import { hasOpenParts } from "#catalog/successor.ts";
 import type { Row } from "#sql/types/datum.ts";
+import { decodeInSteps } from "#sql/types/undecoded.ts";
 import { termsPerStep } from "./index-entries.ts";
 import { rowBytes } from "./memory-account.ts";
 import { inSteps } from "./pacer.ts";
@@ -297,16 +298,21 @@ function putEntries(
       continue;
     }
     // Those of a GIN index may be very many.
-    const terms = inSteps(putTerms(codec.termEntries(indexCodec, values, key), add), run.pacer);
+    const terms = inSteps(
+      putTerms(values, codec.termEntries(indexCodec, values, key), add),
+      run.pacer,
+    );
     return terms.then(() => putEntries(stored, indexCodecs.slice(at + 1), place));
   }
   return entries.endRow() ?? run.pacer.paceAfter(rowTicks);
 }
 
 function* putTerms(
+  values: Row,
   entries: Iterable<StoredEntry | undefined>,
   add: (entry: StoredEntry) => void,
 ): Steps<void> {
+  yield* decodeInSteps(values);
   let count = 0;
   for (const entry of entries) {
     if (count++ % termsPerStep === 0) yield;

@@ -63,9 +63,9 @@ function ticksOfObject(value: Datum): number {
   // The text of a row doubles the quotes of those inside.
   if (value instanceof SqlRecord) return Math.min(1 + 2 * ticksOfRow(value.fields), 2 ** 24);
   if (value instanceof SqlArray) {
-    const { items } = value;
+    const { itemCount } = value;
     // A longer one is looked at more closely anyway.
-    return 4 * items.length + (items.length < lookTicksMin ? ticksOfRow(items) : 0);
+    return 4 * itemCount + (itemCount < lookTicksMin ? ticksOfRow(value.items) : 0);
   }
   // Only a walk through all of a document would tell its size.
   return value instanceof Jsonb ? callTicks : 1;

@@ -3,7 +3,7 @@ import type { CopyFormat } from "#sql/bind/copy-format.ts";
 import type { OutputColumn } from "#sql/bind/query-plan.ts";
 import type { Datum, Row } from "#sql/types/datum.ts";
 import type { InputContext } from "#sql/types/format-settings.ts";
-import { RowTexts } from "#sql/types/row-texts.ts";
+import { PreparedRow } from "#sql/types/prepared-row.ts";
 import { textFormatter } from "#sql/types/text-format.ts";
 import { eachPiece, longValueMin } from "#sql/types/text-steps.ts";
 import type { CopyFields } from "./copy-fields.ts";
@@ -11,7 +11,7 @@ import type { CopyFields } from "./copy-fields.ts";
 /** Makes the lines of a result's rows. */
 export class RowLines {
   readonly #format: CopyFormat;
-  readonly #texts: RowTexts;
+  readonly #texts: PreparedRow;
   readonly #formatters: readonly ((datum: Datum) => string)[];
   readonly #lineOf: (fields: CopyFields) => string;
   readonly #fields: (string | null)[];
@@ -20,7 +20,7 @@ export class RowLines {
   constructor(columns: readonly OutputColumn[], format: CopyFormat, context: InputContext) {
     const types = columns.map(({ type }) => type);
     this.#format = format;
-    this.#texts = new RowTexts(types, context);
+    this.#texts = new PreparedRow(types, context);
     this.#formatters = types.map(({ oid }) => textFormatter(oid, context));
     this.#lineOf = copyLineWriter(format);
     this.#fields = types.map(() => null);
@@ -58,7 +58,7 @@ export class RowLines {
     for (const [place, formatter] of this.#formatters.entries()) {
       const datum = row[place] ?? null;
       this.#fields[place] =
-        datum === null ? null : (this.#texts.of(place, datum) ?? formatter(datum));
+        datum === null ? null : (this.#texts.textOf(place, datum) ?? formatter(datum));
     }
     this.#texts.clear();
     return this.#fields;

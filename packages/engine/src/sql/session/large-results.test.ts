@@ -1,7 +1,7 @@
 import { expect, test, vi } from "vitest";
 import { SimClock } from "#runtime/sim/sim-clock.ts";
 import { simRuntime } from "#runtime/sim/sim-runtime.ts";
-import { RowTexts } from "#sql/types/row-texts.ts";
+import { PreparedRow } from "#sql/types/prepared-row.ts";
 import { MemoryKv } from "#testing/memory-kv.ts";
 import { CollectingSink, runText, SqlClient } from "#testing/sql-client.ts";
 
@@ -38,7 +38,7 @@ test.each([
 
 test("COPY writes the texts that it has made in steps", async () => {
   const session = await withLargeValues();
-  const of = vi.spyOn(RowTexts.prototype, "of");
+  const of = vi.spyOn(PreparedRow.prototype, "textOf");
   try {
     const sink = new CollectingSink(session);
     await session.simpleQuery("COPY t TO STDOUT", sink);

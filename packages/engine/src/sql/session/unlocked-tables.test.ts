@@ -191,23 +191,21 @@ test("rows get keys by chance beside writers", async () => {
 });
 
 test.each(
-  sampled(
+  sampled([
     [
-      [
-        "a large table",
-        "BEGIN; CREATE INDEX ON t (u); ALTER TABLE t ALTER p TYPE bigint; COMMIT",
-        {},
-      ],
-      [
-        "a table that is used then",
-        "BEGIN; CREATE INDEX ON t (u); SELECT FROM t WHERE u = 1; COMMIT",
-        {},
-      ],
-      ["a small table", "CREATE INDEX ON t (u)", { schemaChangeJobRows: 1_000 }],
-      ["another table", "ALTER TABLE other ADD x int", {}],
-      ["a table with a job", "CREATE INDEX ON t (u)", {}],
+      "a large table",
+      "BEGIN; CREATE INDEX ON t (u); ALTER TABLE t ALTER p TYPE bigint; COMMIT",
+      {},
     ],
-  ),
+    [
+      "a table that is used then",
+      "BEGIN; CREATE INDEX ON t (u); SELECT FROM t WHERE u = 1; COMMIT",
+      {},
+    ],
+    ["a small table", "CREATE INDEX ON t (u)", { schemaChangeJobRows: 1_000 }],
+    ["another table", "ALTER TABLE other ADD x int", {}],
+    ["a table with a job", "CREATE INDEX ON t (u)", {}],
+  ]),
 )("no writer waits for promises to run out, at a change of %s", async (_, text, knobs) => {
   const { cluster, migrate, time, keepWriting, checkIndexes } = await open(knobs);
   const { clock } = cluster.node(1).running.runtime;

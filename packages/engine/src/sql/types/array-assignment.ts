@@ -126,15 +126,15 @@ function replaced(
   );
   const [first] = array.dimensions;
   const [span] = spans;
-  let items = [...array.items];
+  let items = array.items.slice();
   let { dimensions } = array;
   if (dimensions.length === 1 && first !== undefined && span !== undefined) {
     const lowerBound = Math.min(first.lowerBound, span.lower);
     const end = Math.max(first.lowerBound + first.length, span.upper + 1);
     const length = checkedLength(end - lowerBound);
-    const before = Array.from({ length: first.lowerBound - lowerBound }, () => null);
-    const after = Array.from({ length: length - before.length - items.length }, () => null);
-    items = [...before, ...items, ...after];
+    const before = new Array<Datum>(first.lowerBound - lowerBound).fill(null);
+    const after = new Array<Datum>(length - before.length - items.length).fill(null);
+    if (length > items.length) items = before.concat(items, after);
     dimensions = [{ length, lowerBound }];
   }
   const isOutside = dimensions.some(({ length, lowerBound }, at) => {

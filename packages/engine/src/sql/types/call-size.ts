@@ -6,9 +6,10 @@ import type { EvalContext, ScalarFunction, SetReturningFunction } from "./functi
 import { itemSetSteps, knownItemSet } from "./item-set.ts";
 import { oneGoPartsMax, partsOf } from "./nested-steps.ts";
 import { ifQuick } from "./patience.ts";
-import { isLargeDocument, isLongToDecode } from "./stored-jsonb.ts";
+import { isLargeDocument } from "./stored-jsonb.ts";
 import { longValueMin } from "./text-steps.ts";
 import { findType, hasFields } from "./type.ts";
+import { decodeInSteps, isLongToDecode } from "./undecoded.ts";
 
 /* Which calls take too long for the event loop, and how they are made instead. */
 
@@ -73,6 +74,15 @@ function usesParts({
 const seeking =
   names(`-> ->> #> #>> jsonb_extract_path jsonb_extract_path_text jsonb_typeof jsonb_array_length pg_typeof
   num_nulls num_nonnulls`);
+
+/** These look only at the dimensions of an array, or not at all. */
+const measuring =
+  names(`cardinality array_length array_ndims array_lower array_upper array_dims pg_typeof
+  num_nulls num_nonnulls`);
+
+export function needsItems({ name }: ScalarFunction): boolean {
+  return !measuring.has(name);
+}
 
 /** No function has a lower `quickMax`, unless it gives rows. */
 export const quickSizeMin = 1_024;
@@ -173,7 +183,7 @@ export function shareOf(args: Row, { longMin, countsParts }: CallSizes): number 
     else if (countsParts === "none" || countsParts === "used") continue;
     else if (countsParts === "all")
       size += (partsOf(value, oneGoPartsMax) * longMin) / oneGoPartsMax;
-    else if (value instanceof SqlArray) size += itemSize * value.items.length;
+    else if (value instanceof SqlArray) size += itemSize * value.itemCount;
     else if (value instanceof Jsonb && isLargeDocument(value, oneGoPartsMax)) return 1;
   }
   return size / longMin;
@@ -206,11 +216,10 @@ function* evaluatePrepared(
   args: Row,
   context: EvalContext,
 ): Steps<Datum | undefined> {
-  const documents = args.filter(isLongToDecode);
   const array = lookedUpArray(fn, args);
   const lacksSet = array !== undefined && knownItemSet(array) === undefined;
-  if (documents.length === 0 && !lacksSet) return undefined;
-  for (const document of documents) yield* document.valueInSteps();
+  if (!lacksSet && !args.some(isLongToDecode)) return undefined;
+  yield* decodeInSteps(args);
   if (lacksSet) yield* itemSetSteps(array);
   return ifQuick(() => fn.evaluate(args, context));
 }
@@ -219,6 +228,6 @@ function lookedUpArray(fn: ScalarFunction, args: Row): SqlArray | undefined {
   if (!looksUpItems(fn)) return undefined;
   const [left, right = left] = args.filter((value) => value instanceof SqlArray);
   if (left === undefined || right === undefined) return undefined;
-  if (fn.name === "&&") return left.items.length > right.items.length ? left : right;
+  if (fn.name === "&&") return left.itemCount > right.itemCount ? left : right;
   return fn.name === "<@" ? right : left;
 }

@@ -4,6 +4,7 @@ import { stepLength, type Steps } from "#base/steps.ts";
 import { Jsonb, SqlArray, type Datum, type Row } from "./datum.ts";
 import { parseJsonInSteps } from "./json-text.ts";
 import { documentTextSteps } from "./large-text.ts";
+import { itemsInSteps } from "./stored-array.ts";
 import { isLargeDocument } from "./stored-jsonb.ts";
 import { readSpilledRow, writeSpilledRow } from "./spilled-datum.ts";
 import { eachPiece } from "./text-steps.ts";
@@ -49,7 +50,8 @@ export function* pack(datum: Datum): Steps<Parcel> {
     return { kind: "plain", value: isWhole ? datum : new Uint8Array(datum) };
   }
   if (datum instanceof SqlArray) {
-    const { elementTypeOid, dimensions, items } = datum;
+    const { elementTypeOid, dimensions } = datum;
+    const items = yield* itemsInSteps(datum);
     const runs: Uint8Array[] = [];
     for (let at = 0; at < items.length; at += runItems) {
       runs.push(runOf([items.slice(at, at + runItems)]));

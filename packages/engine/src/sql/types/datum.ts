@@ -85,7 +85,7 @@ export class Jsonb {
 /** An array of any dimension, in row-major order. An empty array has no dimensions. */
 export class SqlArray {
   readonly elementTypeOid: number;
-  readonly items: readonly Datum[];
+  protected readonly given: readonly Datum[];
   readonly dimensions: readonly { readonly length: number; readonly lowerBound: number }[];
 
   constructor(
@@ -94,8 +94,18 @@ export class SqlArray {
     dimensions: readonly { readonly length: number; readonly lowerBound: number }[],
   ) {
     this.elementTypeOid = elementTypeOid;
-    this.items = items;
+    this.given = items;
     this.dimensions = dimensions;
+  }
+
+  /** A `StoredArray` decodes them when they are first asked for. */
+  get items(): readonly Datum[] {
+    return this.given;
+  }
+
+  /** It is known without the items. */
+  get itemCount(): number {
+    return this.given.length;
   }
 }
 

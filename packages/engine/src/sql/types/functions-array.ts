@@ -142,7 +142,7 @@ const sizes: readonly ScalarFunction[] = [
     (array, dimension) => array.dimensions[dimension - 1]?.lowerBound ?? null,
   ),
   scalar("array_ndims", [anyarray], int4, (array) => array.dimensions.length || null),
-  scalar("cardinality", [anyarray], int4, (array) => array.items.length),
+  scalar("cardinality", [anyarray], int4, (array) => array.itemCount),
   scalar("array_dims", [anyarray], text, (array) =>
     array.dimensions.length === 0
       ? null

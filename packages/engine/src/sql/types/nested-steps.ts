@@ -5,6 +5,7 @@ import { Jsonb, SqlArray, SqlRecord, type Datum } from "./datum.ts";
 import type { InputContext } from "./format-settings.ts";
 import type { ScalarFunction } from "./function.ts";
 import { completeRecord } from "./record-fields.ts";
+import { itemsInSteps } from "./stored-array.ts";
 import { partsOfDocument } from "./stored-jsonb.ts";
 import { longValueMin } from "./text-steps.ts";
 
@@ -25,6 +26,7 @@ export function partsOf(datum: Datum, partsMax: number): number {
   if (typeof datum !== "object" || datum === null) return 0;
   if (datum instanceof Jsonb) return partsOfDocument(datum, partsMax);
   if (!(datum instanceof SqlArray || datum instanceof SqlRecord)) return 0;
+  if (datum instanceof SqlArray && datum.itemCount > partsMax) return datum.itemCount;
   const inner = datum instanceof SqlArray ? datum.items : datum.fields;
   let parts = inner.length;
   for (let at = 0; at < inner.length && parts <= partsMax; at++) {
@@ -108,6 +110,7 @@ class Walk<Result> {
     } else {
       const elementOid = conversion.elementOid(typeOid, datum);
       if (elementOid === undefined) return inOneGo();
+      yield* itemsInSteps(datum);
       result = yield* this.#dimension(datum, elementOid, 0, 0);
     }
     if (place === "top" || conversion.embed === undefined) return result;

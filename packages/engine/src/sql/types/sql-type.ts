@@ -121,6 +121,8 @@ export interface BinaryForm<T extends Datum> {
   readInSteps?(reader: BinaryReader, context: InputContext): Steps<T>;
   /** Its send function. */
   write(datum: T, context: InputContext): Uint8Array;
+  /** The same for values with very many parts. */
+  writeInSteps?(datum: T, context: InputContext): Steps<Uint8Array>;
   /** The same from the value's text, where that takes most of the time. */
   ofText?(text: string): Uint8Array;
   /** Whether the bytes are text in the client's encoding. */

@@ -1,7 +1,7 @@
 import { ByteReader } from "#base/byte-reader.ts";
 import type { ByteWriter } from "#base/byte-writer.ts";
 import { stepLength, type Steps } from "#base/steps.ts";
-import { Jsonb, type Datum, type JsonValue } from "./datum.ts";
+import { Jsonb, type JsonValue } from "./datum.ts";
 import {
   jsonTags,
   readJson,
@@ -265,8 +265,8 @@ export function isSearchable(document: Jsonb): document is StoredJsonb & { isSea
   return document instanceof StoredJsonb && document.isSearchable;
 }
 
-export function isLongToDecode(value: Datum): value is StoredJsonb & { isLongToDecode: true } {
-  return value instanceof StoredJsonb && value.isLongToDecode;
+function isLongToDecode(document: Jsonb): boolean {
+  return document instanceof StoredJsonb && document.isLongToDecode;
 }
 
 export function* valueInSteps(document: Jsonb): Steps<JsonValue> {

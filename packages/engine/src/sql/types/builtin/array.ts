@@ -1,6 +1,6 @@
 import { ByteWriter } from "#base/byte-writer.ts";
 import { SqlError } from "#base/errors.ts";
-import { allSteps, stepLength, type Steps } from "#base/steps.ts";
+import { allSteps, type Steps } from "#base/steps.ts";
 import { checkDimensions, formatArray, parseArray } from "#sql/types/array-text.ts";
 import type { BinaryReader } from "#sql/types/binary-reader.ts";
 import { SqlArray } from "#sql/types/datum.ts";
@@ -15,8 +15,8 @@ import type {
   TypeHash,
   TypeModifier,
   TypeOrder,
-  ValueCodec,
 } from "#sql/types/sql-type.ts";
+import { arrayCodec, itemsInSteps } from "#sql/types/stored-array.ts";
 import { writeBinary } from "#sql/types/type-parts.ts";
 import { compareLists, listKey, readField } from "./list-forms.ts";
 import { plainArray } from "./plain-array.ts";
@@ -86,48 +86,7 @@ export function arrayKey(element: KeyForm<Datum>): KeyForm<SqlArray> {
   };
 }
 
-export function arrayCodec(elementOid: number, element: ValueCodec): ValueCodec<SqlArray> {
-  const writeDimensions = (writer: ByteWriter, { dimensions }: SqlArray): void => {
-    writer.varint(dimensions.length);
-    for (const { length, lowerBound } of dimensions) {
-      writer.varint(length).signedVarint(lowerBound);
-    }
-  };
-  const writeItem = (writer: ByteWriter, item: Datum): void => {
-    writer.boolean(item !== null);
-    if (item !== null) element.write(writer, item);
-  };
-  return {
-    write: (writer, array) => {
-      writeDimensions(writer, array);
-      for (const item of array.items) writeItem(writer, item);
-    },
-    *writeSteps(writer, array) {
-      writeDimensions(writer, array);
-      for (const [at, item] of array.items.entries()) {
-        writeItem(writer, item);
-        if (at % stepLength === stepLength - 1) yield;
-      }
-    },
-    read: (reader) => {
-      const depth = reader.varint();
-      const dimensions: { length: number; lowerBound: number }[] = [];
-      let count = depth === 0 ? 0 : 1;
-      for (let index = 0; index < depth; index++) {
-        const length = reader.varint();
-        dimensions.push({ length, lowerBound: reader.signedVarint() });
-        count *= length;
-      }
-      const items: Datum[] = [];
-      for (let index = 0; index < count; index++) {
-        items.push(reader.boolean() ? element.read(reader) : null);
-      }
-      return new SqlArray(elementOid, items, dimensions);
-    },
-  };
-}
-
-/** So much of a binary array is read in one go. */
+/** So much of a binary array is read or written in one go. */
 const stepBytes = 16_384;
 
 export function arrayBinary(element: SqlType, types: TypeDirectory): BinaryForm<SqlArray> {
@@ -170,6 +129,7 @@ export function arrayBinary(element: SqlType, types: TypeDirectory): BinaryForm<
     read: (reader, context) => allSteps(readInSteps(reader, context)),
     readInSteps,
     write: (datum, context) => arrayBytes(datum, types, context),
+    writeInSteps: (datum, context) => arrayByteSteps(datum, types, context),
   };
 }
 
@@ -181,16 +141,29 @@ export function arrayBytes(
   types: TypeDirectory,
   context: InputContext,
 ): Uint8Array {
-  const { dimensions, items, elementTypeOid } = array;
+  return allSteps(arrayByteSteps(array, types, context));
+}
+
+function* arrayByteSteps(
+  array: SqlArray,
+  types: TypeDirectory,
+  context: InputContext,
+): Steps<Uint8Array> {
+  const { dimensions, elementTypeOid } = array;
+  const items = yield* itemsInSteps(array);
   const element = types.get(elementTypeOid);
   const hasNull = items.includes(null) ? 1 : 0;
   // The bytes of each item are copied at once: millions of them would keep the collector busy for seconds.
   const writer = new ByteWriter().u32(dimensions.length).u32(hasNull).u32(elementTypeOid);
   for (const { length, lowerBound } of dimensions) writer.u32(length).u32(lowerBound >>> 0);
+  let stepEnd = stepBytes;
   for (const item of items) {
     const bytes = item === null ? undefined : writeBinary(element, item, context);
     if (bytes === undefined) writer.u32(nullLength);
     else writer.u32(bytes.length).raw(bytes);
+    if (writer.length < stepEnd) continue;
+    yield;
+    stepEnd = writer.length + stepBytes;
   }
   return writer.finish();
 }
