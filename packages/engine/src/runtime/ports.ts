@@ -34,8 +34,8 @@ export interface LoopShare {
   /** Of short requests, from clients and peers. */
   readonly answerCount: number;
   countAnswer(): void;
-  /** Long work has found that such answers were given beside it. For a while, the loop is shared then. */
-  noteOverlap(): void;
+  /** Work in slices has found that such answers were given beside it. For a while, the loop is shared then. `isLong`: it has taken many slices. */
+  noteOverlap(isLong: boolean): void;
   isSharedAt(monotonicMs: number): boolean;
   /** For long work that has held the loop for so long. Resolves when it may go on, with the milliseconds that it then has. */
   nextSlice(heldMs: number): Promise<number>;

@@ -12,6 +12,7 @@ const owedMsMax = 50;
 /** Hands out slices to those that have waited longest: one in a turn of the loop, unless turns take several milliseconds. */
 export class SliceQueue implements LoopShare {
   readonly #clock: Pick<Clock, "monotonicMs" | "soon">;
+  readonly #onLongOverlap: (() => void) | undefined;
   readonly #waiting: ((sliceMs: number) => void)[] = [];
   #isTurning = false;
   #turnStartMs = 0;
@@ -21,8 +22,10 @@ export class SliceQueue implements LoopShare {
   #answerCount = 0;
   #sharedUntilMs = -Infinity;
 
-  constructor(clock: Pick<Clock, "monotonicMs" | "soon">) {
+  /** `onLongOverlap` is called again and again while requests are answered beside long work. */
+  constructor(clock: Pick<Clock, "monotonicMs" | "soon">, onLongOverlap?: () => void) {
     this.#clock = clock;
+    this.#onLongOverlap = onLongOverlap;
   }
 
   get answerCount(): number {
@@ -34,7 +37,8 @@ export class SliceQueue implements LoopShare {
     this.#quietTurnsLeft = quietTurnsMax;
   }
 
-  noteOverlap(): void {
+  noteOverlap(isLong: boolean): void {
+    if (isLong) this.#onLongOverlap?.();
     this.#sharedUntilMs = this.#clock.monotonicMs() + sharingMs;
   }
 

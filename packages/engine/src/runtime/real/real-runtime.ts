@@ -4,6 +4,7 @@ import { BcryptThread } from "./bcrypt-thread.ts";
 import { jobThreads } from "./job-threads.ts";
 import { RealClock } from "./real-clock.ts";
 import { RealRandom } from "./real-random.ts";
+import { collectYoungEarly } from "./young-generation.ts";
 
 /** Exit code of a process that stops to protect data (EX_SOFTWARE in sysexits). */
 export const fatalExitCode = 70;
@@ -20,7 +21,7 @@ export function realRuntime({ log, metrics, threadProgram }: RuntimeParts): Runt
   const clock = new RealClock();
   return {
     clock,
-    loop: new SliceQueue(clock),
+    loop: new SliceQueue(clock, collectYoungEarly),
     random: new RealRandom(),
     log,
     metrics,

@@ -2,6 +2,7 @@ import { expect, test, vi } from "vitest";
 import type { GiveWay } from "#kv/api.ts";
 import { SimClock } from "#runtime/sim/sim-clock.ts";
 import { simRuntime } from "#runtime/sim/sim-runtime.ts";
+import { SliceQueue } from "#runtime/slice-queue.ts";
 import { Pacer, type StatementPlace } from "./pacer.ts";
 
 const place: StatementPlace = {
@@ -46,4 +47,23 @@ test("a statement shares the loop while others are answered, and owes them nothi
   expect(await heldMsAfter(3, "inSlice")).toBeUndefined();
   expect(await heldMsAfter(40)).toBeCloseTo(40);
   expect(await heldMsAfter(3)).toBeUndefined();
+});
+
+test("the node hears of a statement beside answers only once it is long", async () => {
+  const onLongOverlap = vi.fn<() => void>();
+  const simulated = simRuntime(1);
+  const { clock } = simulated;
+  const loop = new SliceQueue(clock, onLongOverlap);
+  const { signal } = new AbortController();
+  const pacer = new Pacer({ ...simulated, loop }, () => signal, place);
+  const callsAfter = async (sliceMs: number, isAnswered: boolean) => {
+    await clock.time.runFor(sliceMs);
+    const pause = pacer.pace();
+    if (isAnswered) loop.countAnswer();
+    await clock.run(Promise.resolve(pause));
+    return onLongOverlap.mock.calls.length;
+  };
+  expect(await callsAfter(30, true)).toBe(0);
+  expect(await callsAfter(30, false)).toBe(0);
+  expect(await callsAfter(3, true)).toBe(1);
 });

@@ -196,7 +196,7 @@ export class Pacer {
     this.#signal().throwIfAborted();
     this.#sliceStartMs = this.#clock.monotonicMs();
     const { answerCount } = this.#loop;
-    if (answerCount !== this.#answerCount) this.#loop.noteOverlap();
+    if (answerCount !== this.#answerCount) this.#loop.noteOverlap(this.#workedMs >= longMs);
     this.#answerCount = answerCount;
   }
 }
