@@ -41,6 +41,7 @@ function guessOf(
   estimator: RowEstimator,
   { share }: Demand,
 ): Guess | undefined {
+  if ((estimator.tableRows(chosen.table) ?? 0) < manyRowsMin) return undefined;
   const stopsEarly = share !== undefined;
   const mayBeOpen = chosen !== written && !stopsEarly;
   const mayHaveRivals = chosen.filter !== undefined && parametersOf([chosen.filter]).length > 0;
@@ -48,7 +49,6 @@ function guessOf(
     ({ index, constraint }) => constraint !== undefined && index.id !== chosen.indexId,
   );
   if (!mayBeOpen && others.length === 0) return undefined;
-  if ((estimator.tableRows(chosen.table) ?? 0) < manyRowsMin) return undefined;
   const isUnknown = (scan: ScanPlan): boolean => !estimator.keys(scan).isKnown;
   const isOpen = mayBeOpen && isUnknown(chosen);
   const rivals = others.map((match) => useIndex(written, match)).filter(isUnknown);
