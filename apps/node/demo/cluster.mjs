@@ -10,6 +10,7 @@ import {
   rmSync,
   writeFileSync,
 } from "node:fs";
+import { get } from "node:http";
 import { connect } from "node:net";
 import { join, resolve } from "node:path";
 import { find } from "../bin/launch.mjs";
@@ -242,6 +243,19 @@ function startAlone(node, environment) {
 const lastLines = (path, count) =>
   existsSync(path) ? readFileSync(path, "utf8").trimEnd().split("\n").slice(-count).join("\n") : "";
 
+/** Undefined without an answer. `fetch` would take as much processor time as a node needs to start. */
+function askHealth(node, path) {
+  return new Promise((done) => {
+    const fail = () => done(undefined);
+    const request = get(`http://${host.health}:${node.healthPort}${path}`, (response) => {
+      let text = "";
+      response.setEncoding("utf8").on("data", (part) => (text += part));
+      response.on("end", () => done({ status: response.statusCode, text })).on("error", fail);
+    });
+    request.on("error", fail).on("timeout", () => request.destroy());
+  });
+}
+
 /** Returns what the node is then: a drained one serves, and stays out of traffic until it is undrained. */
 async function waitUntilReady(node, state, deadlineMs) {
   for (;;) {
@@ -253,16 +267,9 @@ async function waitUntilReady(node, state, deadlineMs) {
         `node ${node.node} ended with ${state.ended}:\n${lastLines(node.log, 5)}\nits log: ${node.log}${wayOn}`,
       );
     }
-    const address = `http://${host.health}:${node.healthPort}`;
-    const ready = await fetch(`${address}/ready`).then(
-      (response) => response.ok,
-      () => false,
-    );
-    if (ready) return "ready";
-    const said = await fetch(`${address}/state`).then(
-      (response) => response.text(),
-      () => "no answer",
-    );
+    const ready = await askHealth(node, "/ready");
+    if (ready?.status === 200) return "ready";
+    const said = (ready && (await askHealth(node, "/state")))?.text ?? "no answer";
     if (said.startsWith("state=Degraded\ndetail=drain:")) return "drained";
     // It serves reads, and the DELETE that makes room.
     if (said.startsWith("state=Degraded\ndetail=disk space:") && node.isMember) return "disk full";

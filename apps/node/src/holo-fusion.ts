@@ -1,15 +1,11 @@
 import { setMaxListeners } from "node:events";
 import { setFlagsFromString } from "node:v8";
 import { main } from "@holo-fusion/engine/node/main";
+import { optimiseEarlyWhenBusy } from "./early-optimisation.ts";
 import { ownRelease } from "./own-release.ts";
 
 // One statement may wait for the answers of hundreds of ranges, all of which its cancellation ends.
 setMaxListeners(0);
-
-// Code is optimised when it has run for so many bytes of bytecode. A statement passes through so much of it that, with V8's
-// own 66 kB, a node that has just started needs twice the processor time for each for most of a minute. Later
-// versions of V8 do not know the flag, and lower thresholds gain nothing there.
-if (process.versions.node.startsWith("20.")) setFlagsFromString("--interrupt-budget=16000");
 
 // V8 creates the objects of a line of code in its old generation once most from there have lived long. The same lines
 // make rows that are kept, as by a large load, and rows that are read: reads then leave garbage that only a full
@@ -30,6 +26,7 @@ await main({
   threadProgram: new URL("holo-thread.mjs", import.meta.url),
   writeOut: (text) => process.stdout.write(text),
   writeError: (text) => process.stderr.write(text),
+  onStarted: optimiseEarlyWhenBusy,
   onSignal(handler) {
     process.on("SIGTERM", handler);
     process.on("SIGINT", handler);
