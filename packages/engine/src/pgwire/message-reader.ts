@@ -22,6 +22,8 @@ const wholeMessageBytesMin = 32_768;
 /** A message of more bytes is taken in only if the node has the memory. */
 const freeMessageBytesMax = 1024 * 1024;
 const nameBytes = 16;
+const queryBytes = 1_024;
+const beyondAscii = /[\x80-\xff]/;
 /** A connection may be idle for hours, so it lets go of more room than this once all of it is read. */
 const idleBytesMax = 128 * 1024;
 const noBytes = Buffer.alloc(0);
@@ -268,6 +270,11 @@ export class MessageReader {
     this.#cursor = end + 1;
     const short = shortAscii(this.#buffer, from, end);
     if (short !== undefined) return short;
+    // The text of most queries is short ASCII, for which a view of its bytes costs as much as the string.
+    if (this.encoding === undefined && end - from <= queryBytes) {
+      const text = this.#buffer.toString("latin1", from, end);
+      if (!beyondAscii.test(text)) return text;
+    }
     const bytes = this.#buffer.subarray(from, end);
     return this.encoding === undefined ? decodeText(bytes) : this.encoding.decode(bytes);
   }

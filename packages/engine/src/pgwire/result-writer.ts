@@ -14,11 +14,12 @@ import {
   writeEmptyQueryResponse,
   writeNotice,
   writeParameterStatus,
-  writeRowDescription,
 } from "./backend-messages.ts";
 import { EncoderCache } from "./encoder-cache.ts";
 import type { Output } from "./output.ts";
 import type { RowEncoder } from "./row-encoder.ts";
+
+const allBinary = [1] as const;
 
 /** Turns what a session reports into messages. One per connection; `begin` starts each call. */
 export class ResultWriter implements ResultSink {
@@ -75,9 +76,9 @@ export class ResultWriter implements ResultSink {
   }
 
   columns(columns: readonly OutputColumn[], isBinary = false): void {
-    const formats = isBinary ? columns.map(() => 1 as const) : undefined;
+    const formats = isBinary ? allBinary : undefined;
     this.#adoptEncoding();
-    writeRowDescription(this.#output.writer, columns, formats);
+    this.#encoders.describe(this.#output.writer, columns, formats);
     this.#encoder = this.#encoders.get(columns, formats, this.#context());
   }
 
@@ -117,7 +118,7 @@ export class ResultWriter implements ResultSink {
   copyOut(columns: readonly OutputColumn[], isBinary: boolean): void {
     this.#adoptEncoding();
     writeCopyResponse(this.#output.writer, "out", columns.length, isBinary);
-    if (isBinary) this.#encoder = this.#encoders.get(columns, [1], this.#context());
+    if (isBinary) this.#encoder = this.#encoders.get(columns, allBinary, this.#context());
   }
 
   copyData(line: string | Uint8Array): boolean {
