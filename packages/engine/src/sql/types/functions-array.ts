@@ -51,11 +51,9 @@ function append(array: SqlArray | null, item: Datum, elementOid: number): SqlArr
   if (only === undefined || second !== undefined) {
     throw new SqlError("data_exception", "argument must be empty or one-dimensional array");
   }
-  return new SqlArray(
-    array.elementTypeOid,
-    [...array.items, item],
-    [{ length: only.length + 1, lowerBound: only.lowerBound }],
-  );
+  return new SqlArray(array.elementTypeOid, array.items.concat([item]), [
+    { length: only.length + 1, lowerBound: only.lowerBound },
+  ]);
 }
 
 function prepend(item: Datum, array: SqlArray | null, elementOid: number): SqlArray {
@@ -64,11 +62,9 @@ function prepend(item: Datum, array: SqlArray | null, elementOid: number): SqlAr
   if (only === undefined || second !== undefined) {
     throw new SqlError("data_exception", "argument must be empty or one-dimensional array");
   }
-  return new SqlArray(
-    array.elementTypeOid,
-    [item, ...array.items],
-    [{ length: only.length + 1, lowerBound: only.lowerBound }],
-  );
+  return new SqlArray(array.elementTypeOid, [item].concat(array.items), [
+    { length: only.length + 1, lowerBound: only.lowerBound },
+  ]);
 }
 
 function incompatible(detail: string): SqlError {
@@ -87,7 +83,7 @@ function concatenate(left: SqlArray | null, right: SqlArray | null): SqlArray | 
   const [other] = b;
   if (first === undefined || other === undefined) return left;
   checkArraySize(left.items.length + right.items.length);
-  const items = [...left.items, ...right.items];
+  const items = left.items.concat(right.items);
   const sameTail = (x: SqlArray["dimensions"], y: SqlArray["dimensions"]): boolean =>
     x.length === y.length &&
     x.every(
