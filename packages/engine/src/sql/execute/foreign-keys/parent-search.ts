@@ -14,7 +14,9 @@ const keysMax = 1_000;
 const keptKeysMax = 1_000_000;
 /** More keys are cheaper to ask for together. */
 const keysNowMax = 8;
-const keptNow = { strength: "keyShare", conflict: "skip", onlyExistence: true } as const;
+const kept = { strength: "keyShare", onlyExistence: true } as const;
+const keptNow = { conflict: "skip", ...kept } as const;
+const tentative = { isTentative: true } as const;
 
 /**
  * The short way for a statement that has only made a few rows refer to others: true if all their parents could be locked without
@@ -34,6 +36,7 @@ export function keepFewParents(run: StatementRun, events: readonly KeyEvent[]): 
   for (const event of events) {
     if (event.kind !== "child" || event.parentKey === undefined) return false;
     const { key, name } = event.parentKey;
+    if (event.reference.isToEntries && !lockRowNow(run, event.reference, key)) return false;
     const locked = transaction.lockNow(key, keptNow);
     if (locked === undefined) (elsewhere ??= new Map()).set(name, key);
     else if (locked.values[0] === undefined) return false;
@@ -47,6 +50,28 @@ export function keepFewParents(run: StatementRun, events: readonly KeyEvent[]): 
     if (isStale) throw new StaleRows();
     return !values.includes(undefined) && watchKept(run, events);
   });
+}
+
+/** As `lockRows`, if that needs no waiting. */
+function lockRowNow(run: StatementRun, reference: Reference, key: Uint8Array): boolean {
+  const entry = run.getNow(key, tentative)?.[0];
+  if (entry === undefined) return false;
+  return run.transaction.lockNow(reference.rowKeyOfEntry(entry), keptNow) !== undefined;
+}
+
+/**
+ * Locks the rows behind entries of a unique index, so that FOR UPDATE and children keep each other out. That comes before the locks of
+ * the entries: whoever holds a row may go on to remove its entry, and must not have to wait for those who wait for the row.
+ */
+async function lockRows(
+  run: StatementRun,
+  reference: Reference,
+  keys: readonly Uint8Array[],
+): Promise<void> {
+  const entries = await run.getMany(keys, tentative);
+  const rows = entries.flatMap((entry) => (entry ? [reference.rowKeyOfEntry(entry)] : []));
+  if (rows.length === 0) return;
+  await run.lock(rows, { conflict: "wait", table: reference.parent, ...kept });
 }
 
 /** After the locks: a statement that has waited for a change of a parent's table starts again, and goes by the new version. */
@@ -63,11 +88,12 @@ function watchKept(run: StatementRun, events: readonly KeyEvent[]): true {
  */
 export async function findMissing(
   run: StatementRun,
-  { parent }: Reference,
+  reference: Reference,
   keys: readonly NamedKey[],
 ): Promise<ReadonlySet<string>> {
   const missing = new Set<string>();
   const { transaction } = run;
+  const { parent } = reference;
   const wanted: NamedKey[] = [];
   for (const key of keys) {
     const isWritten = transaction.ownWrite(key.key);
@@ -79,12 +105,13 @@ export async function findMissing(
   }
   const mayLock = (run.locksWrites || wanted.length <= keysMax) && !run.hasManyLocks;
   const locks = mayLock && run.bulk?.isStreaming !== true;
-  const request = { strength: "keyShare", onlyExistence: true, table: parent } as const;
+  const request = { table: parent, ...kept };
   const bytesOf = (some: readonly NamedKey[]) => some.map(({ key }) => key);
   for (let from = 0; from < wanted.length; from += keysMax) {
     if (from > 0) await run.pacer.pace();
     let open = wanted.slice(from, from + keysMax);
     if (locks) {
+      if (reference.isToEntries) await lockRows(run, reference, bytesOf(open));
       const { values, skipped } = await run.lock(bytesOf(open), { conflict: "skip", ...request });
       for (const [at, { name }] of open.entries()) {
         if (!skipped.has(at) && values[at] === undefined) missing.add(name);

@@ -96,6 +96,17 @@ export class Reference {
     return { key, name: keyString(key) };
   }
 
+  /** Whether the keys of the parent are entries of a secondary index, and not those of its rows. */
+  get isToEntries(): boolean {
+    return !this.#parentIndex.isPrimary;
+  }
+
+  /** The key of the parent's row that an entry with this value stands for. */
+  rowKeyOfEntry(value: Uint8Array): Uint8Array {
+    const codec = tableCodec(this.parent);
+    return codec.primaryKeyOfEntry(codec.indexCodec(this.#parentIndex.id), value);
+  }
+
   isSameChildKey(left: Row, right: Row, context: EvalContext): boolean {
     const isNull = (row: Row) => row.map((datum) => datum === null).join();
     if (isNull(left) !== isNull(right)) return false;
