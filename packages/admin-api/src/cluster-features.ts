@@ -227,6 +227,12 @@ const clusterFeatures: readonly ClusterFeature[] = [
     sentence:
       "A schema change gives the transactions that are writing to its table two seconds to commit, instead of failing them.",
   },
+  {
+    clusterVersion: 20,
+    name: "Advisory locks that outlast a node",
+    sentence:
+      "A session keeps its advisory locks when their leaseholder dies, and is ended if another may have got them.",
+  },
 ];
 
 /** What comes with raising a cluster from one version to another. */

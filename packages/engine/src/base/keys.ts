@@ -83,6 +83,15 @@ export interface AdvisoryLockId {
   readonly databaseId?: number | undefined;
 }
 
+export const advisoryLocksSpan: Span = {
+  start: Uint8Array.of(systemByte, advisoryByte),
+  end: Uint8Array.of(systemByte, advisoryByte + 1),
+};
+
+export function isAdvisoryLockKey(key: Uint8Array): boolean {
+  return key[0] === systemByte && key[1] === advisoryByte;
+}
+
 export function advisoryLockKey({
   classId,
   objectId,
@@ -96,7 +105,7 @@ export function advisoryLockKey({
 
 /** Undefined: the key is of something else. */
 export function readAdvisoryLockKey(key: Uint8Array): AdvisoryLockId | undefined {
-  if (key[0] !== systemByte || key[1] !== advisoryByte) return undefined;
+  if (!isAdvisoryLockKey(key)) return undefined;
   const reader = new KeyReader(key, 2);
   const id = { isPair: reader.boolean(), classId: reader.id(), objectId: reader.id() };
   return reader.isAtEnd ? id : { ...id, databaseId: reader.id() };

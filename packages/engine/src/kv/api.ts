@@ -1,6 +1,7 @@
 import type { Timestamp } from "#base/hlc.ts";
 import type { Span } from "#base/ids.ts";
 import type { EncodedWrites } from "#range/encoded-writes.ts";
+import type { LockStrength } from "#range/lock-owner.ts";
 import type { RowBlock, RowExtractor, WrittenPart } from "#range/range-requests.ts";
 import type { TaskOutcome } from "#range/range-responses.ts";
 import type { SpillSpace } from "#runtime/spill-space.ts";
@@ -11,6 +12,8 @@ import type {
   LookOptions,
   NewestValue,
   TableLockOptions,
+  LockStanding,
+  CommitFence,
 } from "./lock-options.ts";
 
 export { rowCountOf } from "#range/range-responses.ts";
@@ -428,6 +431,12 @@ export interface KvTransaction {
   findHeld(keys: readonly Uint8Array[], options: LookOptions): Promise<ReadonlySet<number>>;
 
   /**
+   * Whether the advisory lock that it has got still stands. A new leaseholder grants it again for `reclaimMs`. It searches for one until
+   * the signal ends it, and may run beside other calls. Below cluster version 20 it always says `held`.
+   */
+  confirmLock(key: Uint8Array, strength: LockStrength, signal: AbortSignal): Promise<LockStanding>;
+
+  /**
    * Locks one key and reads its newest value, whatever the snapshot, which stays. A first write of the key after this conflicts
    * only with later ones. Errors as for `lock`; who has written ahead waits only shortly, and then gets 40001.
    */
@@ -502,8 +511,8 @@ export interface KvTransaction {
   /** Gives up all later savepoints, or all, and with them the values that only those could bring back. */
   releaseAfter(savepoint: KvSavepoint | undefined): void;
 
-  /** Resolves when the writes are durable on a quorum and visible. */
-  commit(): Promise<CommitOutcome>;
+  /** Resolves when the writes are durable on a quorum and visible. Errors include those of the fence. */
+  commit(fence?: CommitFence): Promise<CommitOutcome>;
   rollback(): void;
 }
 

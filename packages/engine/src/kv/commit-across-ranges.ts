@@ -212,7 +212,9 @@ class CommitAcrossRanges {
   async #end(commitTimestamp: Timestamp): Promise<Ended> {
     const { router } = this.#node;
     const { intents } = this.#begun;
-    const { trace, signal } = this.#plan;
+    const { trace, signal, fence } = this.#plan;
+    // The timestamp has been chosen, and whoever reads above it has the transaction ask again with a later one.
+    if (fence !== undefined) await fence.extend();
     let mayBeDone = false;
     for (;;) {
       const transaction = this.#begun.transaction();

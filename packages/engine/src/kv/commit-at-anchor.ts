@@ -1,6 +1,6 @@
 import { assert } from "#base/assert.ts";
 import { isSqlError } from "#base/errors.ts";
-import { addMs, isBefore, zeroTimestamp } from "#base/hlc.ts";
+import { addMs, isBefore } from "#base/hlc.ts";
 import { isSystemKey } from "#base/keys.ts";
 import type { CommitRequest, CommitWrite, TransactionMeta } from "#range/range-requests.ts";
 import { withNewAttempt, withoutCoordinator } from "#range/transaction-id.ts";
@@ -235,10 +235,8 @@ class CommitAtAnchor {
     const { checks } = this.#division;
     const { id: transactionId, expiration } = this.#transaction;
     const decides = { transactionId, expiration, writtenSpans: this.#intents.writtenSpans };
-    const request = { decides, ...commitRequest(plan) };
-    return checks.isEmpty
-      ? request
-      : { ...request, notAfter: zeroTimestamp, mayCommitAt: checks.holdAt };
+    const local = checks.isEmpty ? undefined : { mayCommitAt: checks.holdAt };
+    return { decides, ...commitRequest(this.#node, plan, local) };
   }
 
   #abort(): void {

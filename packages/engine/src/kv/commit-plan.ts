@@ -15,6 +15,7 @@ import type { StatementTrace } from "./api.ts";
 import type { ClockPoll } from "./clock-poll.ts";
 import type { FurtherReads } from "./further-reads.ts";
 import type { IntentResolver } from "./intent-resolver.ts";
+import type { CommitFence } from "./lock-options.ts";
 import type { LockWaits } from "./lock-waits.ts";
 import type { Router } from "./router.ts";
 import type { OwnPast } from "./own-past.ts";
@@ -100,6 +101,8 @@ export interface CommitPlan {
   readonly paged?: PagedWrites;
   readonly label: string;
   readonly guard: CommitGuard | undefined;
+  /** No way commits at a timestamp beyond it. */
+  readonly fence: CommitFence | undefined;
   /** The same checks, with a promise that has just begun, where one can be had. */
   readonly renewBasis: () => Promise<CommitBasis>;
   readonly signal: AbortSignal | undefined;

@@ -1,9 +1,11 @@
 import { assert } from "#base/assert.ts";
 import { compareBytes } from "#base/bytes.ts";
-import { zeroTimestamp } from "#base/hlc.ts";
+import { addMs, isBefore, zeroTimestamp } from "#base/hlc.ts";
+import { clockOffsetMsMax, type HlcClock } from "#range/hlc-clock.ts";
 import { commitTagBytes, type CommitRequest, type CommitWrite } from "#range/range-requests.ts";
 import type { IntentsResponse } from "#range/range-responses.ts";
 import type { CommitPlan, CommitResult, TransactionNode } from "./commit-plan.ts";
+import type { CommitFence } from "./lock-options.ts";
 import { isMoved, partsOfKeys } from "./over-ranges.ts";
 import { outcomeUnknown } from "./router.ts";
 import { lowerBound } from "./sorted-writes.ts";
@@ -25,7 +27,7 @@ export async function findEarlier(
     const [part] = await partsOfKeys(router, plan.writes, ({ key }) => key);
     assert(part !== undefined, "a commit without writes");
     const inquiry: CommitRequest = {
-      ...commitRequest(plan),
+      ...commitRequest(node, plan),
       readSpans: [],
       expected: [],
       writes: part.items,
@@ -56,7 +58,28 @@ export async function findEarlier(
   }
 }
 
-export function commitRequest(plan: CommitPlan, local?: LocalParts): CommitRequest {
+export function commitRequest(
+  { hlc }: TransactionNode,
+  plan: CommitPlan,
+  local?: LocalParts,
+): CommitRequest {
+  const request = unfencedRequest(plan, local);
+  return plan.fence === undefined ? request : fenced(request, plan.fence, hlc);
+}
+
+/** Whoever acts after the fence's end does so at a later timestamp than this request can get, by whatever clock. */
+function fenced(request: CommitRequest, { leftMs }: CommitFence, hlc: HlcClock): CommitRequest {
+  const until = addMs(hlc.present, Math.floor(leftMs) - clockOffsetMsMax);
+  const { notAfter, mayCommitAt } = request;
+  return {
+    ...request,
+    notAfter: notAfter !== undefined && isBefore(notAfter, until) ? notAfter : until,
+    mayCommitAt:
+      mayCommitAt && ((timestamp) => !isBefore(until, timestamp) && mayCommitAt(timestamp)),
+  };
+}
+
+function unfencedRequest(plan: CommitPlan, local: LocalParts | undefined): CommitRequest {
   return {
     kind: "commit",
     tag: plan.id.subarray(0, commitTagBytes),

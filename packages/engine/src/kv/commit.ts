@@ -200,7 +200,7 @@ async function commitInOneRange(
   const { router, resolver, hlc } = node;
   const { writes, signal, trace } = plan;
   const first = firstWrite(writes);
-  const request = commitRequest(plan, local);
+  const request = commitRequest(node, plan, local);
   // Each attempt checks all writes again, which costs a long commit more than any intents that it need not have met.
   let reach = writes.length > longPlanWrites ? writes.length : writesInReach;
   for (let waits = 0; ; waits++) {

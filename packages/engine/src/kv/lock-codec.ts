@@ -7,8 +7,8 @@ import { readIds, readReaderIds, writeIds, writeReaderIds } from "./transaction-
 
 /** Requests for row locks, and their answers, in bytes. */
 
-/** `look` is sent since cluster version 17. `pick` stands for a look with one, since version 18. `grace` is sent since version 19. */
-const conflicts = ["wait", "fail", "skip", "look", "pick", "grace"] as const;
+/** `look` is sent since cluster version 17. `pick` stands for a look with one, since version 18. `grace` is sent since version 19, and `reclaim` since 20. */
+const conflicts = ["wait", "fail", "skip", "look", "pick", "grace", "reclaim"] as const;
 
 export function writeLockRequest(writer: ByteWriter, request: LockRequest): void {
   writeOwner(writer, request.owner);

@@ -83,3 +83,16 @@ export interface NewestValue {
   /** A time at which the key had it. */
   readonly timestamp: Timestamp;
 }
+
+export { reclaimMs } from "#range/range-requests.ts";
+
+/** `reclaimed`: it holds the lock, but the leaseholder may have lost others, and waits for those who hold them. */
+export type LockStanding = "held" | "reclaimed" | "lost";
+
+/** Keeps a commit within the time for which something that it counts on is certain, such as an advisory lock. */
+export interface CommitFence {
+  /** From now on, at least. It may be negative. */
+  readonly leftMs: number;
+  /** Afterwards a second is left. Throws if the commit must not take place; undefined: there is nothing to wait for. */
+  extend(): Promise<void> | undefined;
+}

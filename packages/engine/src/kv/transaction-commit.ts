@@ -21,6 +21,7 @@ export interface CommitParts {
   readonly buffer: WriteStack;
   readonly ahead: WriteAhead | undefined;
   readonly dependencies: CommitDependencies | undefined;
+  readonly fence: CommitPlan["fence"];
   readonly lock: CommitPlan["lock"];
 }
 
@@ -95,7 +96,7 @@ export class TransactionCommit {
   }
 
   #plan(writes: readonly CommitWrite[], basis: () => CommitBasis): CommitPlan {
-    const { node, writer, seen, lock } = this.#parts;
+    const { node, writer, seen, fence, lock } = this.#parts;
     const { id, firstTimestamp, label, signal, trace } = writer;
     const { readTimestamp, readSpans, expected, guard } = basis();
     return {
@@ -106,7 +107,9 @@ export class TransactionCommit {
       readSpans,
       expected,
       guard,
+      fence,
       renewBasis: async () => {
+        if (fence !== undefined) await fence.extend();
         await seen.snapshot.renewPromise();
         return basis();
       },

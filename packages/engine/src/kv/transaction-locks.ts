@@ -3,7 +3,7 @@ import { compareBytes, equalBytes, hex, keyAfter, keyOf, keyString } from "#base
 import { isSqlError, SqlError } from "#base/errors.ts";
 import { isBefore, zeroTimestamp, type Timestamp } from "#base/hlc.ts";
 import type { RangeId, Span } from "#base/ids.ts";
-import { tableIdOf, tableSpan } from "#base/keys.ts";
+import { isAdvisoryLockKey, tableIdOf, tableSpan } from "#base/keys.ts";
 import { containsKey, containsSpan } from "#base/spans.ts";
 import type { RangeLocation } from "#cluster/range-locations.ts";
 import {
@@ -106,6 +106,10 @@ export class TransactionLocks {
     this.#searchTime = searchTime;
     this.#options = options;
     node.lockWaits.add(this.#transaction);
+  }
+
+  get owner(): LockingTransaction["owner"] {
+    return this.#transaction.owner;
   }
 
   /** About how many keys it holds. */
@@ -437,7 +441,9 @@ export class TransactionLocks {
     lockWaits.waiting(this.#transaction, { key, strength, blockers });
     const ended = await lockWaits.look(this.#transaction);
     if (ended.length > 0) return ended;
-    if (conflict === "fail") throw notAvailable();
+    // Nobody is in the way yet where the leaseholder waits for reclaims.
+    const isUndecided = blockers.length === 0 && isAdvisoryLockKey(key);
+    if (conflict === "fail" && !isUndecided) throw notAvailable();
     patience.expectLeft(key);
     return ended;
   }

@@ -6,6 +6,7 @@ import type { Span } from "#base/ids.ts";
 import { layoutKeeper } from "#base/layout-keeper.ts";
 import { spansOverlap } from "#base/spans.ts";
 import type { EncodedWrites } from "#range/encoded-writes.ts";
+import type { LockStrength } from "#range/lock-owner.ts";
 import type { CommitWrite } from "#range/range-requests.ts";
 import { newTransactionId } from "#range/transaction-id.ts";
 import { WriterLabels } from "#range/writer-labels.ts";
@@ -29,6 +30,7 @@ import { commitBasis, isCheckedAsWrite, type Seen } from "./commit-basis.ts";
 import { tookTooLong } from "./commit-errors.ts";
 import { CommitDependencies } from "./commit-dependencies.ts";
 import type { TransactionNode } from "./commit-plan.ts";
+import { confirmLock } from "./confirm-lock.ts";
 import type {
   GraceOptions,
   LockedKeys,
@@ -36,6 +38,8 @@ import type {
   LookOptions,
   NewestValue,
   TableLockOptions,
+  LockStanding,
+  CommitFence,
 } from "./lock-options.ts";
 import { LockingReads } from "./locking-reads.ts";
 import { firstOf } from "./over-ranges.ts";
@@ -294,6 +298,10 @@ export class Transaction implements KvTransaction {
     return this.#lockingReads().findHeld(keys, options);
   }
 
+  confirmLock(key: Uint8Array, strength: LockStrength, signal: AbortSignal): Promise<LockStanding> {
+    return confirmLock(this.#node, key, { owner: this.#lockTable().owner, strength }, signal);
+  }
+
   async lockNewest(key: Uint8Array, timeoutMs: number): Promise<NewestValue> {
     this.#expectWritable("lock rows");
     const isCut = this.#ahead !== undefined && (timeoutMs === 0 || timeoutMs > aheadWaitMsMax);
@@ -429,7 +437,7 @@ export class Transaction implements KvTransaction {
     }
   }
 
-  async commit(): Promise<CommitOutcome> {
+  async commit(fence?: CommitFence): Promise<CommitOutcome> {
     this.#expectOpen();
     if (this.writeCount === 0) {
       this.#finish();
@@ -444,7 +452,7 @@ export class Transaction implements KvTransaction {
       const changesSchema = untracked !== undefined && this.#buffer.hasWithin(untracked);
       const size = { rows: this.#buffer.count, bytes: this.#buffer.totalBytes };
       if (changesSchema) this.#node.promises.changing(untracked);
-      const commit = this.#newCommit();
+      const commit = this.#newCommit(fence);
       const result = await commit.run();
       switch (result.kind) {
         case "committed":
@@ -468,7 +476,7 @@ export class Transaction implements KvTransaction {
     }
   }
 
-  #newCommit(): TransactionCommit {
+  #newCommit(fence: CommitFence | undefined): TransactionCommit {
     return new TransactionCommit({
       node: this.#node,
       options: this.#options,
@@ -477,6 +485,7 @@ export class Transaction implements KvTransaction {
       buffer: this.#buffer,
       ahead: this.#ahead,
       dependencies: this.#unsettled,
+      fence,
       lock: (keys, strength) =>
         this.#lockTable().acquire(keys, { strength, conflict: "wait", timeoutMs: 0 }),
     });

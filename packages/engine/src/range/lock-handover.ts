@@ -1,15 +1,22 @@
 import { ByteReader, MalformedBytes } from "#base/byte-reader.ts";
 import { ByteWriter } from "#base/byte-writer.ts";
 import type { NodeId, RangeId, Span } from "#base/ids.ts";
+import { advisoryLocksSpan } from "#base/keys.ts";
+import { spansOverlap } from "#base/spans.ts";
 import type { Network, Runtime } from "#runtime/ports.ts";
+import type { Lease } from "./lease.ts";
 import { readOwner, readStrength, writeOwner, writeStrength } from "./lock-owner.ts";
 import type { LockTable } from "./lock-table.ts";
+import type { RangeDescriptor } from "./range-descriptor.ts";
+import { reclaimMs } from "./range-requests.ts";
 import type { Replica } from "./replica.ts";
 
 /** Locks beyond this number are lost when the lease moves. */
 const locksMax = 10_000;
 /** If a lease has not arrived by now, it will not come any more. */
 const leaseAwaitedMs = 10_000;
+/** A lease that comes later after its locks may follow a transfer that was given up, and further grants. */
+const wholeMs = 1_000;
 const formatVersion = 3;
 
 export interface LockHandoverOptions {
@@ -31,6 +38,10 @@ export class LockHandover {
   readonly #options: LockHandoverOptions;
   /** For each range, the lease whose locks were received lately. */
   readonly #received = new Map<RangeId, number>();
+  /** The last frame that had all locks of the range with the advisory ones. */
+  #lastWhole:
+    | { readonly rangeId: RangeId; readonly leaseSequence: number; readonly atMs: number }
+    | undefined;
 
   constructor(options: LockHandoverOptions) {
     this.#options = options;
@@ -45,9 +56,9 @@ export class LockHandover {
   /** Sends the locks of the span to the node that will serve it as part of this range. */
   give(span: Span, to: NodeId, rangeId: RangeId): void {
     const { locks, network, replica } = this.#options;
-    if (locks.count === 0) return;
-    const held = locks.grants([span], locksMax);
-    if (held.length === 0) return;
+    const held = locks.count === 0 ? [] : locks.grants([span], locksMax);
+    // Only a frame tells the next leaseholder that it lacks no advisory lock.
+    if (held.length === 0 && !spansOverlap(span, advisoryLocksSpan)) return;
     const writer = new ByteWriter(1_024).u8(formatVersion).varint(rangeId);
     writer.varint(replica(rangeId)?.lease?.sequence ?? 0);
     for (const { key, owner, strength, savepoints, sinceMs } of held.slice(0, locksMax)) {
@@ -66,6 +77,21 @@ export class LockHandover {
     return (this.#received.get(rangeId) ?? 0) >= leaseSequence;
   }
 
+  /** This node's replica has got the lease after `before`. If advisory locks may not have come along, their holders get time to reclaim them. */
+  tookLease({ rangeId, span }: RangeDescriptor, before: Lease): void {
+    if (before.sequence === 0 || !spansOverlap(span, advisoryLocksSpan)) return;
+    const { locks, runtime } = this.#options;
+    const nowMs = runtime.clock.monotonicMs();
+    const whole = this.#lastWhole;
+    const hasAll =
+      whole?.rangeId === rangeId &&
+      whole.leaseSequence === before.sequence &&
+      nowMs - whole.atMs < wholeMs;
+    // The lease before may have been waiting for reclaims itself.
+    const waitedMs = hasAll ? Math.max(0, runtime.clock.wallMs() - before.start.wallMs) : 0;
+    locks.reclaimsUntilMs = nowMs + reclaimMs - waitedMs;
+  }
+
   #receive(frame: Uint8Array): void {
     const { locks, runtime, replica } = this.#options;
     try {
@@ -79,7 +105,8 @@ export class LockHandover {
         if (descriptor !== undefined) locks.forget(descriptor.span);
         this.#received.set(rangeId, leaseSequence);
       }
-      while (!reader.isAtEnd) {
+      let count = 0;
+      for (; !reader.isAtEnd; count++) {
         const place = {
           key: reader.bytes(),
           owner: readOwner(reader),
@@ -88,6 +115,9 @@ export class LockHandover {
         };
         // Do nothing if another transaction has locked the key first.
         locks.acquire(place, reader.varint());
+      }
+      if (count < locksMax && descriptor && spansOverlap(descriptor.span, advisoryLocksSpan)) {
+        this.#lastWhole = { rangeId, leaseSequence, atMs: runtime.clock.monotonicMs() };
       }
       runtime.clock.after(leaseAwaitedMs, () => {
         if (this.#received.get(rangeId) === leaseSequence) this.#received.delete(rangeId);

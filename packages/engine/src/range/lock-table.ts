@@ -60,7 +60,7 @@ export interface ListedLocks {
  * - A table lock is one key in each of the table's ranges. Transactions that write to the table or lock a row
  *   wait at one of those keys for a shared lock. During its grace, those do not that were at work in the table before it.
  * - Locks only make others wait. They are lost with the node and may be lost when a lease moves; commits
- *   check for conflicts themselves. So any lock may be forgotten at any time.
+ *   check for conflicts themselves. So any lock may be forgotten at any time. Holders of advisory locks ask whether theirs was.
  *
  * Pure: the caller passes the time.
  */
@@ -75,6 +75,8 @@ export class LockTable {
   readonly #waits = new ExpiringMap<number>(waitedKeysMax);
   /** By the id of the table. */
   readonly #changes = new ExpiringMap<Timestamp>(waitedKeysMax);
+  /** Until this monotonic time, advisory locks are granted only to those who had them; see LockHandover. */
+  reclaimsUntilMs = -Infinity;
   readonly #keysMax: number;
   /** That of the last key that was free. */
   #lastAlone: LockedKey | undefined;
@@ -96,6 +98,10 @@ export class LockTable {
   /** Whether the key is held or waited for. */
   has(key: Uint8Array): boolean {
     return this.#keys.size > 0 && this.#keys.has(keyString(key));
+  }
+
+  isHeldBy(transactionId: Uint8Array, key: Uint8Array): boolean {
+    return findHolder(this.#keys.get(keyString(key)), tagName(transactionId)) !== undefined;
   }
 
   /** False if no other transaction holds or waits for the key, or for any key. */

@@ -261,6 +261,7 @@ export class NodeReplicas {
         if (to !== options.nodeId) this.#handover.give(span, to, rangeId);
       },
       hasLocksOf: (rangeId, leaseSequence) => this.#handover.hasLocksOf(rangeId, leaseSequence),
+      tookLease: (descriptor, before) => this.#handover.tookLease(descriptor, before),
       descriptorsWithin: (spans) => this.#descriptorsWithin(spans),
     };
   }

@@ -389,8 +389,11 @@ export interface LockRequest {
    *
    * `grace` is for tables, since cluster version 19: see table-grace.ts. It reads nothing. The answer is `blocked`, with the
    * writers to wait for, and with the key at which it has stopped, if there is one.
+   *
+   * `reclaim` is for one advisory lock that the owner has got before, since cluster version 20. It reads nothing. The key is a skipped one
+   * if the lock is lost. The answer is not certain while the leaseholder waits for reclaims; other requests for such locks are then `blocked` by nobody.
    */
-  readonly conflict: "wait" | "fail" | "skip" | "look" | "grace";
+  readonly conflict: "wait" | "fail" | "skip" | "look" | "grace" | "reclaim";
   /** Only with `grace`. */
   readonly grace?: LockGrace | undefined;
   /** Only with `look`, and since cluster version 18. */
@@ -436,6 +439,9 @@ export const lockPlaceMs = 1_000;
 
 /** A table lock waits for each open writer of the table until that has been one for so long. New writers wait meanwhile. */
 export const tableGraceMs = 2_000;
+
+/** A leaseholder that may lack advisory locks leaves their holders so long to reclaim them. */
+export const reclaimMs = 2_500;
 
 export const lockKeysMax = 1_000;
 

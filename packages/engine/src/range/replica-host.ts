@@ -7,6 +7,7 @@ import type { SharedLog } from "#storage/shared-log.ts";
 import type { Store } from "#storage/store.ts";
 import type { Applied } from "./applier.ts";
 import type { HlcClock } from "./hlc-clock.ts";
+import type { Lease } from "./lease.ts";
 import type { FollowerChoices } from "./quick-follower.ts";
 import type { RangeDescriptor } from "./range-descriptor.ts";
 import type { Replica } from "./replica.ts";
@@ -53,6 +54,8 @@ export interface ReplicaHost {
   handOverLocks(span: Span, to: NodeId, rangeId: RangeId): void;
   /** Whether the locks have arrived here from the holder of that lease, or of a later one. */
   hasLocksOf(rangeId: RangeId, leaseSequence: number): boolean;
+  /** A replica here has got the lease of its range. */
+  tookLease(descriptor: RangeDescriptor, before: Lease): void;
   /** Descriptors of this node's replicas that overlap the spans. */
   descriptorsWithin(spans: readonly Span[]): readonly RangeDescriptor[];
 }

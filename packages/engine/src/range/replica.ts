@@ -14,7 +14,7 @@ import type { RangeOutage, RangeResponse } from "./range-responses.ts";
 import type { Conflict } from "./conflict-history.ts";
 import type { LeasePosition } from "./closed-timestamp-frames.ts";
 import { IdleTicks } from "./idle-ticks.ts";
-import type { Lease } from "./lease.ts";
+import { noLease, type Lease } from "./lease.ts";
 import { LeaseKeeper } from "./lease-keeper.ts";
 import { LogWrites } from "./log-writes.ts";
 import { LoadSampler } from "./load-sampler.ts";
@@ -529,6 +529,8 @@ export class Replica implements ServedReplica {
         this.#host.hlc.forward(applied.timestamp);
         break;
       case "lease":
+        if (applied.state.lease.nodeId === this.#host.nodeId)
+          this.#host.tookLease(applied.state.descriptor, this.lease ?? noLease);
         this.#state = applied.state;
         this.#host.hlc.forward(applied.state.lease.start);
         if (!this.#host.hasLocksOf(this.rangeId, applied.state.lease.sequence)) {

@@ -2,7 +2,7 @@ import type { Eventual } from "#base/and-then.ts";
 import { keyAfter } from "#base/bytes.ts";
 import { isBefore, laterTimestamp, zeroTimestamp, type Timestamp } from "#base/hlc.ts";
 import type { Span } from "#base/ids.ts";
-import { tableIdOf, tableSpan } from "#base/keys.ts";
+import { isAdvisoryLockKey, tableIdOf, tableSpan } from "#base/keys.ts";
 import { clip } from "#base/spans.ts";
 import { onAbandoned, type Cancellation } from "#runtime/calls.ts";
 import type { Version } from "#storage/store-reader.ts";
@@ -18,6 +18,8 @@ import type { GraceRequest } from "./table-grace.ts";
 import { coordinatorOf } from "./transaction-id.ts";
 
 const noPlaces: ReadonlySet<number> = new Set();
+/** How long a request that waits for no lock waits for the end of reclaims, before it is told to ask again. */
+const putOffMs = 100;
 
 /**
  * Takes row locks, and releases them when their transaction ends or rolls back to an earlier savepoint.
@@ -43,6 +45,9 @@ export class ServingLocks {
     const early = this.#refuse(request);
     if (early !== undefined) return early;
     if (conflict === "look") return this.#look(request);
+    if (conflict === "reclaim") return this.#reclaim(request);
+    const reclaimsLeftMs = this.#reclaimsLeftMs(request);
+    if (reclaimsLeftMs > 0) return this.#putOff(request, reclaimsLeftMs);
     if (request.grace !== undefined) return this.#grace({ ...request, grace: request.grace });
     if (isTableLock(strength)) this.#range.locks.endGrace(owner.transactionId, keys);
     if (conflict !== "wait") {
@@ -98,9 +103,37 @@ export class ServingLocks {
     return { kind: "blocked", keys: stoppedAt === undefined ? [] : [stoppedAt], blockers: awaited };
   }
 
+  /** Above 0 while the request is for an advisory lock that somebody may still reclaim. */
+  #reclaimsLeftMs({ keys: [key] }: LockRequest): number {
+    const { locks, node } = this.#range;
+    if (key === undefined || !isAdvisoryLockKey(key) || node.knobs.clusterVersion < 20) return 0;
+    return locks.reclaimsUntilMs - node.runtime.clock.monotonicMs();
+  }
+
+  async #putOff({ keys, waitMs }: LockRequest, leftMs: number): Promise<RangeResponse> {
+    await this.#range.node.runtime.clock.sleep(Math.min(leftMs, waitMs || putOffMs));
+    return { kind: "blocked", keys, blockers: [] };
+  }
+
+  #reclaim(request: LockRequest): RangeResponse {
+    const { keys, owner, strength, savepoints } = request;
+    const isOpen = this.#reclaimsLeftMs(request) > 0;
+    const isHeld = keys.every(
+      (key) =>
+        this.#range.locks.isHeldBy(owner.transactionId, key) ||
+        (isOpen && this.#acquire({ key, owner, strength, savepoints })),
+    );
+    return this.#withoutValues(isHeld ? [] : [0], !isOpen);
+  }
+
+  #withoutValues(skipped: readonly number[], isCertain: boolean): RangeResponse {
+    const timestamp = this.#range.node.hlc.now();
+    return { kind: "locked", values: [], timestamp, isCertain, writtenAt: zeroTimestamp, skipped };
+  }
+
   #look(request: LockRequest): RangeResponse {
     const { keys, owner, strength, savepoints, pick } = request;
-    const { locks, node } = this.#range;
+    const { locks } = this.#range;
     const { count = 0, unchangedSince } = pick ?? {};
     const isHeld = (place: LockPlace): boolean =>
       count > 0
@@ -112,14 +145,7 @@ export class ServingLocks {
       if (isChanged || isHeld({ key, owner, strength, savepoints })) skipped.push(at);
       else if (at + 1 - skipped.length === count) break;
     }
-    return {
-      kind: "locked",
-      values: [],
-      timestamp: node.hlc.now(),
-      isCertain: false,
-      writtenAt: zeroTimestamp,
-      skipped,
-    };
+    return this.#withoutValues(skipped, false);
   }
 
   /** Whether the key has a version after the timestamp, or is likely to get one. */

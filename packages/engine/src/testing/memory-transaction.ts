@@ -197,6 +197,8 @@ export class MemoryTransaction implements KvTransaction, LockOwner {
     return Promise.resolve(new Set());
   }
 
+  readonly confirmLock = () => Promise.resolve("held" as const);
+
   isContended(): boolean {
     return false;
   }

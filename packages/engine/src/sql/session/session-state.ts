@@ -103,6 +103,7 @@ export class SessionState {
       locks: engine.server.locks,
       signal: () => this.signal,
       requireRoom: (count) => engine.memory.requireHeapToKeep("advisory locks", count),
+      onLoss: (reason) => options.terminate?.(reason),
     });
     this.notifications = new SessionNotifications(
       engine.notifications,
@@ -419,8 +420,10 @@ export class SessionState {
         return { kind: "committed", timestamp: this.engine.kv.now() };
       }
       assert(transaction.staged?.mayCommit !== false, "staged indexes were not published");
+      const { fence } = this.advisoryLocks;
+      if (fence !== undefined) await fence.extend();
       this.#timers.endTransaction();
-      const outcome = await transaction.kv.commit();
+      const outcome = await transaction.kv.commit(fence);
       isCommitted = outcome.kind === "committed";
       if (isCommitted) transaction.catalog.committed();
       return outcome;
@@ -585,7 +588,7 @@ export class SessionState {
   close(): void {
     this.#timers.endIdling();
     this.#timers.endTransaction();
-    this.advisoryLocks.releaseAll();
+    this.advisoryLocks.close();
     this.notifications.unlistenAll();
   }
 

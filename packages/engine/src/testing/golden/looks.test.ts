@@ -37,10 +37,16 @@ const grace = {
   },
 } as const;
 
+const reclaim = {
+  ...look,
+  request: { ...look.request, keys: [bytesOf("0161")], conflict: "reclaim" },
+} as const;
+
 test.each([
   ["looks-v17.json", look],
   ["picks-v18.json", picking],
   ["grace-v19.json", grace],
+  ["reclaim-v20.json", reclaim],
 ])("the request for locks in %s is read, and still written so", (name, asked) => {
   const file = new URL(name, import.meta.url);
   const written = { request: hex(joined(encodeRequest(asked))) };

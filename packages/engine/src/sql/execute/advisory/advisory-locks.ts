@@ -3,9 +3,11 @@ import { keyString } from "#base/bytes.ts";
 import { isSqlError, SqlError } from "#base/errors.ts";
 import { onAbort, QuickSignal } from "#base/quick-signal.ts";
 import type { BeginOptions, KvClient, KvTransaction, LockStrength } from "#kv/api.ts";
+import type { CommitFence } from "#kv/lock-options.ts";
 import type { Cancel, Clock } from "#runtime/ports.ts";
 import type { LockView } from "#sql/execute/lock-view.ts";
 import { closesDeadlock } from "./deadlock.ts";
+import { LockWatch } from "./lock-watch.ts";
 
 /** How often a session that waits looks whether those it waits for wait for it. */
 const lookMs = 1_000;
@@ -24,6 +26,7 @@ export interface AdvisoryRequest {
 }
 
 interface HeldLock {
+  readonly key: Uint8Array;
   readonly transaction: KvTransaction;
   strength: LockStrength;
   /** How often it was taken, by scope and mode. */
@@ -47,6 +50,8 @@ export interface AdvisoryLocksOptions {
   readonly signal: () => AbortSignal;
   /** Throws unless a session with so many locks may have another. */
   readonly requireRoom: (count: number) => void;
+  /** Ends the session, since others may have got its locks. */
+  readonly onLoss: (reason: SqlError) => void;
 }
 
 /**
@@ -54,11 +59,12 @@ export interface AdvisoryLocksOptions {
  * writes nothing, so that it can outlast those of the session, or end before them.
  *
  * - A session never waits for itself: what it holds already only counts up.
- * - Like other row locks, it is lost when the node dies that serves its key.
+ * - Unlike that of a row, no commit would find out that it was lost with its leaseholder. `LockWatch` does.
  */
 export class AdvisoryLocks {
   readonly #options: AdvisoryLocksOptions;
   readonly #held = new Map<string, HeldLock>();
+  readonly #watch: LockWatch;
   /** What the present transaction has taken, in order. */
   readonly #taken: { readonly name: string; readonly mode: AdvisoryMode }[] = [];
   /** What the present statement has done to the session's own locks, in order. */
@@ -70,6 +76,11 @@ export class AdvisoryLocks {
 
   constructor(options: AdvisoryLocksOptions) {
     this.#options = options;
+    this.#watch = new LockWatch({
+      clock: options.clock,
+      locks: this.#held,
+      onLoss: options.onLoss,
+    });
   }
 
   /** Returns false if another session has it and the request does not wait. 55P03 after the longest wait. */
@@ -81,6 +92,7 @@ export class AdvisoryLocks {
     if (held === undefined) this.#options.requireRoom(this.#held.size);
     if (held === undefined || (strength === "update" && held.strength !== "update")) {
       const transaction = held?.transaction ?? this.#begin();
+      const askedAtMs = this.#options.clock.monotonicMs();
       try {
         await this.#lock(transaction, key, strength, waitMsMax);
       } catch (error) {
@@ -89,7 +101,9 @@ export class AdvisoryLocks {
         if (isTaken && waitMsMax === undefined) return false;
         throw error;
       }
+      if (this.#held.size === 0) this.#watch.start(askedAtMs);
       held ??= {
+        key,
         transaction,
         strength,
         counts: {
@@ -103,6 +117,7 @@ export class AdvisoryLocks {
     held.counts[scope][mode]++;
     if (scope === "transaction") this.#taken.push({ name, mode });
     else this.#done.push({ name, mode, isRelease: false });
+    await this.#watch.extend();
     return true;
   }
 
@@ -147,6 +162,16 @@ export class AdvisoryLocks {
     }
   }
 
+  close(): void {
+    this.releaseAll();
+    this.#watch.stop();
+  }
+
+  /** For a commit, which may count on the locks. Undefined if there are none. */
+  get fence(): CommitFence | undefined {
+    return this.#held.size === 0 ? undefined : this.#watch;
+  }
+
   #keyOf(id: AdvisoryLockId): Uint8Array {
     return advisoryLockKey({ ...id, databaseId: this.#options.databaseId });
   }
@@ -184,7 +209,7 @@ export class AdvisoryLocks {
       wait.abort(statement.reason);
     });
     this.#waitSignal = wait;
-    const stopWatching = conflict === "wait" ? this.#watch(wait) : undefined;
+    const stopWatching = conflict === "wait" ? this.#watchForDeadlock(wait) : undefined;
     try {
       await transaction.lock([key], { strength, conflict, timeoutMs: waitMsMax ?? 0 });
     } finally {
@@ -195,7 +220,7 @@ export class AdvisoryLocks {
   }
 
   /** Ends the wait with 40P01 when it can have no other end. */
-  #watch(wait: QuickSignal): Cancel {
+  #watchForDeadlock(wait: QuickSignal): Cancel {
     const { clock, locks, processId } = this.#options;
     const look = async (): Promise<void> => {
       const waits = await locks.readWaits().catch(() => []);

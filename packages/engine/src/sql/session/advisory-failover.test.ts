@@ -1,0 +1,190 @@
+import { expect, test, vi } from "vitest";
+import { ownVersions } from "#base/cluster-version.ts";
+import type { SqlError } from "#base/errors.ts";
+import { tablePrefix } from "#base/keys.ts";
+import { SimRandom } from "#runtime/sim/sim-random.ts";
+import { SimCluster } from "#testing/sim-cluster.ts";
+import { splitTableId } from "#testing/split-table.ts";
+import { runText, showResult, SqlClient } from "#testing/sql-client.ts";
+
+/** Node 1 keeps the locks. Their holder is a client of node 2, and its rival one of node 3. */
+async function open(seed = 1, clusterVersion = ownVersions.max) {
+  const cluster = new SimCluster(seed, {
+    servedBy: () => ({ ...ownVersions, max: clusterVersion }),
+  });
+  await cluster.bootstrap(3);
+  const { time } = cluster;
+  const connect = async (nodeId: number) => {
+    const ended = vi.fn<(reason: SqlError) => void>();
+    const session = await (await SqlClient.onNode(cluster, nodeId)).connect(new Map(), ended);
+    const send = async (text: string) => showResult(await runText(session, text));
+    return { send, ended, run: (text: string) => time.run(send(text)) };
+  };
+  const [holder, rival] = [await connect(2), await connect(3)];
+  await holder.run("CREATE TABLE t (who text)");
+  await time.runFor(3_000);
+  expect(cluster.leaseholder(1)).toBe(1);
+  return { cluster, time, holder, rival };
+}
+
+const tryLock = (id: number) =>
+  `SELECT CASE WHEN pg_try_advisory_lock(${id}) THEN 'got it' ELSE 'taken' END`;
+
+test.each([1, 2, 3])(
+  "a lock outlasts its leaseholder, and keeps who waits for it waiting, seed %i",
+  async (seed) => {
+    const { cluster, time, holder, rival } = await open(seed);
+    await holder.run("SELECT pg_advisory_lock(7)");
+    let hasLock = false;
+    const waiting = rival.send("SELECT pg_advisory_lock(7)").finally(() => (hasLock = true));
+    await time.runFor(300 * seed);
+    cluster.crash(1);
+    await time.runFor(20_000);
+    expect(hasLock).toBe(false);
+    expect(await holder.run("INSERT INTO t VALUES ('holder')")).toBe("INSERT 0 1");
+    await holder.run("SELECT pg_advisory_unlock(7)");
+    expect(await time.run(waiting)).not.toContain("ERROR");
+    expect(holder.ended).not.toHaveBeenCalled();
+  },
+);
+
+test("all locks of a session do, in their modes, and a try for a free one is not refused meanwhile", async () => {
+  const { cluster, time, holder, rival } = await open();
+  await holder.run("SELECT count(pg_advisory_lock(g)) FROM generate_series(1, 200) g");
+  await holder.run("SELECT pg_advisory_lock_shared(500)");
+  cluster.crash(1);
+  await time.runUntil(() => (cluster.leaseholder(1) ?? 1) !== 1, 10_000);
+  expect(await rival.run(tryLock(1_000))).toContain("got it");
+  const tries =
+    "SELECT 'free: ' || count(*) FROM generate_series(1, 200) g WHERE pg_try_advisory_lock(g)";
+  expect(await rival.run(tries)).toContain("free: 0");
+  expect(await rival.run(tryLock(500))).toContain("taken");
+  expect(await rival.run("SELECT pg_try_advisory_lock_shared(500)::text")).toContain("true");
+  expect(holder.ended).not.toHaveBeenCalled();
+});
+
+test("blocks that take turns by a lock do so through the death of its leaseholder", async () => {
+  const { cluster, time, holder, rival } = await open();
+  const begin = "BEGIN ISOLATION LEVEL READ COMMITTED; SELECT pg_advisory_xact_lock(7)";
+  const insert = "INSERT INTO t SELECT 'first' WHERE NOT EXISTS (SELECT FROM t)";
+  await holder.run(`${begin}; ${insert}`);
+  const second = rival.send(`${begin}; ${insert}; COMMIT`);
+  cluster.crash(1);
+  await time.runFor(10_000);
+  expect(await holder.run("COMMIT")).toBe("COMMIT");
+  expect(await time.run(second)).toContain("INSERT 0 0");
+});
+
+test("a lease that is handed on keeps nobody waiting, whether there are locks or not", async () => {
+  const { cluster, time, holder, rival } = await open();
+  for (const [from, to] of [
+    [1, 2],
+    [2, 3],
+  ] as const) {
+    cluster.node(from).running.stores.replica(1)?.transferLease(to);
+    await time.runUntil(() => cluster.leaseholder(1) === to, 2_000);
+    const startMs = time.nowMs;
+    expect(await holder.run(tryLock(to))).toContain("got it");
+    expect(time.nowMs - startMs).toBeLessThan(500);
+    await time.runFor(4_000);
+  }
+  expect(await rival.run(tryLock(2))).toContain("taken");
+  expect(holder.ended).not.toHaveBeenCalled();
+});
+
+test("a holder that is cut off is ended, and commits nothing afterwards", async () => {
+  const { cluster, time, holder, rival } = await open();
+  await holder.run("BEGIN; SELECT pg_advisory_xact_lock(7); INSERT INTO t VALUES ('holder')");
+  cluster.network.partition([[2], [1, 3]]);
+  expect(await rival.run("SELECT pg_advisory_lock(7); SELECT pg_advisory_unlock(7)")).not.toContain(
+    "ERROR",
+  );
+  cluster.network.heal();
+  expect(await holder.run("COMMIT")).toContain("57P02");
+  expect(holder.ended.mock.calls.map(([{ code }]) => code)).toEqual(["57P02"]);
+  expect(await rival.run("SELECT 'rows: ' || count(*) FROM t")).toContain("rows: 0");
+});
+
+test("an idle one is told while it is still cut off", async () => {
+  const { cluster, time, holder } = await open();
+  await holder.run("SELECT pg_advisory_lock(7)");
+  cluster.network.partition([[2], [1, 3]]);
+  await time.runFor(9_000);
+  expect(holder.ended).toHaveBeenCalledOnce();
+});
+
+test("a session that has released its locks is not ended", async () => {
+  const { cluster, time, holder } = await open();
+  await holder.run("SELECT pg_advisory_lock(7)");
+  cluster.network.partition([[2], [1, 3]]);
+  await time.runFor(3_000);
+  await holder.run("SELECT pg_advisory_unlock(7)");
+  await time.runFor(20_000);
+  expect(holder.ended).not.toHaveBeenCalled();
+});
+
+test("below cluster version 20, a lock is lost with its leaseholder as before", async () => {
+  const { cluster, holder, rival } = await open(1, 19);
+  await holder.run("SELECT pg_advisory_lock(7)");
+  cluster.crash(1);
+  expect(await rival.run(tryLock(7))).toContain("got it");
+  expect(holder.ended).not.toHaveBeenCalled();
+});
+
+/** Nothing but the lock keeps two workers from drawing the same number. */
+async function drawNumbersUnderFaults(seed: number) {
+  const { cluster, time, holder } = await open(seed);
+  await holder.run("CREATE TABLE drawn (n bigint)");
+  // Each commit then writes in two ranges.
+  if (seed % 2 === 0)
+    await time.run(cluster.node(1).running.cluster.splits.splitAt(tablePrefix(splitTableId + 1)));
+  const random = new SimRandom(seed);
+  let isOver = false;
+  const work = async (nodeId: number): Promise<void> => {
+    const client = await SqlClient.onNode(cluster, nodeId);
+    for (let session = await client.connect(); !isOver;) {
+      const { error } = await runText(
+        session,
+        `BEGIN ISOLATION LEVEL READ COMMITTED; SELECT pg_advisory_xact_lock(7);
+        INSERT INTO t VALUES ('');
+        INSERT INTO drawn SELECT count(*) FROM drawn; SELECT pg_sleep(${random.pick([0.05, 0.3, 2])}); COMMIT`,
+      );
+      if (error === undefined) continue;
+      await session.close();
+      session = await client.connect();
+    }
+  };
+  const hire = (nodeId: number): void => void work(nodeId).catch(() => undefined);
+  for (const nodeId of [1, 2, 3]) hire(nodeId);
+  for (let round = 0; round < 6; round++) {
+    await time.runFor(500 + random.integer(4_000));
+    const victim = random.pick([cluster.leaseholder(1) ?? 1, 1 + random.integer(3)]);
+    const others = [1, 2, 3].filter((id) => id !== victim);
+    const fault = random.pick(["crash", "partition", "pause", "transfer"]);
+    if (fault === "crash") cluster.crash(victim);
+    else if (fault === "partition") cluster.network.partition([[victim], others]);
+    else if (fault === "pause") cluster.node(victim).process.stop();
+    else cluster.node(victim).running.stores.replica(1)?.transferLease(random.pick(others));
+    await time.runFor(random.integer(9_000));
+    cluster.network.heal();
+    if (fault === "pause") cluster.node(victim).process.goOn();
+    if (fault !== "crash") continue;
+    await cluster.start(victim);
+    hire(victim);
+  }
+  isOver = true;
+  await time.runFor(15_000);
+  const session = await (await SqlClient.onNode(cluster, 1)).connect();
+  const counting = runText(session, "SELECT count(*), count(*) - count(DISTINCT n) FROM drawn");
+  const [count, repeated] = (await time.run(counting)).results[0]?.rows[0] ?? [];
+  return { count: Number(count), repeated: Number(repeated) };
+}
+
+test.each([1, 2, 5])(
+  "no two blocks are under one lock at once, whatever fails, seed %i",
+  async (seed) => {
+    const { count, repeated } = await drawNumbersUnderFaults(seed);
+    expect(count).toBeGreaterThan(5);
+    expect(repeated).toBe(0);
+  },
+);
