@@ -93,7 +93,7 @@ test("a lease that is handed on keeps nobody waiting, whether there are locks or
 });
 
 test("a holder that is cut off is ended, and commits nothing afterwards", async () => {
-  const { cluster, time, holder, rival } = await open();
+  const { cluster, holder, rival } = await open();
   await holder.run("BEGIN; SELECT pg_advisory_xact_lock(7); INSERT INTO t VALUES ('holder')");
   cluster.network.partition([[2], [1, 3]]);
   expect(await rival.run("SELECT pg_advisory_lock(7); SELECT pg_advisory_unlock(7)")).not.toContain(
