@@ -229,9 +229,9 @@ const clusterFeatures: readonly ClusterFeature[] = [
   },
   {
     clusterVersion: 20,
-    name: "Advisory locks that outlast a node",
+    name: "Locks that hold through a failover",
     sentence:
-      "A session keeps its advisory locks when their leaseholder dies, and is ended if another may have got them.",
+      "Sessions keep their advisory locks when a leaseholder dies, and nothing commits on a lock that was lost.",
   },
 ];
 

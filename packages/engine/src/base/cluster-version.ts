@@ -34,7 +34,7 @@ import { version, type Release } from "./version.ts";
  * - 17: a request for locks can only look which of its keys others hold.
  * - 18: such a look also finds changed keys, and can lock the first free ones.
  * - 19: a table can be locked with a grace for its open writers.
- * - 20: the holder of an advisory lock confirms it, and reclaims it from a new leaseholder.
+ * - 20: the holder of an advisory lock confirms it, and reclaims it from a new leaseholder. A commit names row locks that must still stand.
  *
  * For a change of a format or message, add a version here, write the new form only where the cluster has reached it, tell
  * operators of it in admin-api's cluster-features.ts, and write its golden file (testing/golden/README.md).

@@ -201,8 +201,12 @@ class CommitAcrossRanges {
   }
 
   #refresh(to: Timestamp): Promise<Conflict | undefined> {
-    const { label, signal } = this.#plan;
-    return refreshBasis(this.#node, this.#plan, { to, holds: this.#begun.last, label, signal });
+    const { label, signal, held, requireHeld } = this.#plan;
+    const options = { to, holds: this.#begun.last, label, signal };
+    const refreshing = refreshBasis(this.#node, this.#plan, options);
+    if (held === undefined) return refreshing;
+    // Whoever gets a lost lock after this meets the intents.
+    return Promise.all([refreshing, requireHeld(held)]).then(([conflict]) => conflict);
   }
 
   /**

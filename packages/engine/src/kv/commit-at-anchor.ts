@@ -1,8 +1,14 @@
 import { assert } from "#base/assert.ts";
+import { equalBytes } from "#base/bytes.ts";
 import { isSqlError } from "#base/errors.ts";
 import { addMs, isBefore } from "#base/hlc.ts";
 import { isSystemKey } from "#base/keys.ts";
-import type { CommitRequest, CommitWrite, TransactionMeta } from "#range/range-requests.ts";
+import type {
+  CommitRequest,
+  CommitWrite,
+  HeldLock,
+  TransactionMeta,
+} from "#range/range-requests.ts";
 import { withNewAttempt, withoutCoordinator } from "#range/transaction-id.ts";
 import { labelOfWriter } from "#range/writer-labels.ts";
 import type { CommitDependencies } from "./commit-dependencies.ts";
@@ -190,6 +196,7 @@ class CommitAtAnchor {
     const transaction = this.#transaction;
     // The leaseholder takes this time into its clock, so the commit is above all intents.
     const plan = { ...checks.ownPlan, startTimestamp: hlc.now() };
+    if (plan.held !== undefined) plan.held = await this.#requireHeldElsewhere(plan.held);
     const request = this.#request(plan);
     for (;;) {
       signal?.throwIfAborted();
@@ -229,6 +236,14 @@ class CommitAtAnchor {
           assert(false, `a commit was answered with ${answer.kind}`);
       }
     }
+  }
+
+  /** Once a key has its intent, nobody else gets through its lock. Returns the others, which the commit's own node keeps. */
+  async #requireHeldElsewhere(held: readonly HeldLock[]): Promise<readonly HeldLock[]> {
+    const intents = this.#division.others.flat();
+    const laid = held.filter(({ key }) => intents.some((write) => equalBytes(write.key, key)));
+    if (laid.length > 0) await this.#plan.requireHeld(laid);
+    return held.filter((each) => !laid.includes(each));
   }
 
   #request(plan: CommitPlan): CommitRequest {

@@ -35,6 +35,18 @@ export function conflictError(conflict: {
   );
 }
 
+export function lostLock(): SqlError {
+  return new SqlError(
+    "serialization_failure",
+    "could not serialize access due to a lost row lock",
+    {
+      detail:
+        "The node that kept a lock of this transaction has failed or could not reach it, so another transaction may have had the row.",
+      hint,
+    },
+  );
+}
+
 export function lostDependency(): SqlError {
   return new SqlError(
     "serialization_failure",

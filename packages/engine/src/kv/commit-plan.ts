@@ -5,7 +5,7 @@ import type { FinishedTransactions } from "#range/finished-transactions.ts";
 import type { HlcClock } from "#range/hlc-clock.ts";
 import type { Span } from "#base/ids.ts";
 import type { KnobValues } from "#base/knobs.ts";
-import type { CommitWrite, Expectation, TransactionId } from "#range/range-requests.ts";
+import type { CommitWrite, Expectation, HeldLock, TransactionId } from "#range/range-requests.ts";
 import type { LockStrength } from "#range/lock-owner.ts";
 import type { LockTable } from "#range/lock-table.ts";
 import type { PagedWrites } from "#range/paged-writes.ts";
@@ -101,6 +101,10 @@ export interface CommitPlan {
   readonly paged?: PagedWrites;
   readonly label: string;
   readonly guard: CommitGuard | undefined;
+  /** Locks that must still stand; see ExplicitLocks. Undefined: none. */
+  readonly held: readonly HeldLock[] | undefined;
+  /** 40001 unless these of them do. */
+  readonly requireHeld: (held: readonly HeldLock[]) => Promise<void> | undefined;
   /** No way commits at a timestamp beyond it. */
   readonly fence: CommitFence | undefined;
   /** The same checks, with a promise that has just begun, where one can be had. */

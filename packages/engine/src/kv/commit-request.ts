@@ -32,6 +32,7 @@ export async function findEarlier(
       expected: [],
       writes: part.items,
       paged: undefined,
+      held: undefined,
       isRepeated: true,
       notAfter: zeroTimestamp,
     };
@@ -95,6 +96,7 @@ function unfencedRequest(plan: CommitPlan, local: LocalParts | undefined): Commi
     mayCommitAt: local?.mayCommitAt,
     dependencies: local?.dependencies,
     paged: plan.paged,
+    held: plan.held,
   };
 }
 

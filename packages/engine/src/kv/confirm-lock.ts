@@ -7,24 +7,17 @@ import { isMoved } from "./over-ranges.ts";
 
 const retryMs = 100;
 
+type Holder = Pick<LockRequest, "owner" | "strength">;
+
 /** See `KvTransaction.confirmLock`. */
 export async function confirmLock(
   { router, knobs, runtime }: TransactionNode,
   key: Uint8Array,
-  { owner, strength }: Pick<LockRequest, "owner" | "strength">,
+  holder: Holder,
   signal: AbortSignal,
 ): Promise<LockStanding> {
   if (knobs.clusterVersion < 20) return "held";
-  const request: LockRequest = {
-    kind: "lock",
-    owner,
-    keys: [key],
-    strength,
-    savepoints: 0,
-    conflict: "reclaim",
-    waitMs: 0,
-    ended: [],
-  };
+  const request = reclaimRequest([key], holder);
   for (;;) {
     const answer = await router.execute(key, request, { signal }).catch((error: unknown) => {
       // The router gives up early where a breaker is open or a range has no majority. The caller knows how long it can wait.
@@ -36,4 +29,20 @@ export async function confirmLock(
     if (answer.skipped.length > 0) return "lost";
     return answer.isCertain ? "held" : "reclaimed";
   }
+}
+
+export function reclaimRequest(
+  keys: readonly Uint8Array[],
+  { owner, strength }: Holder,
+): LockRequest {
+  return {
+    kind: "lock",
+    owner,
+    keys,
+    strength,
+    savepoints: 0,
+    conflict: "reclaim",
+    waitMs: 0,
+    ended: [],
+  };
 }

@@ -21,6 +21,11 @@ export function writeLockRequest(writer: ByteWriter, request: LockRequest): void
     if (pick.unchangedSince !== undefined) writer.timestamp(pick.unchangedSince);
   }
   if (grace !== undefined) writeIds(writer.boolean(grace.failsAll), grace.admitted);
+  if (request.conflict === "reclaim") {
+    const { sinceMs = [] } = request;
+    writer.varint(sinceMs.length);
+    for (const each of sinceMs) writer.varint(each);
+  }
   writer.varint(request.waitMs);
   writeReaderIds(writer, request.ended, request.mayShorten);
   writeKeys(writer, request.keys);
@@ -34,6 +39,7 @@ export function readLockRequest(reader: ByteReader): LockRequest {
   if (conflict === undefined) throw new MalformedBytes("what to do about a lock");
   const pick = conflict === "pick" ? readPick(reader) : undefined;
   const grace = conflict === "grace" ? readGrace(reader) : undefined;
+  const sinceMs = conflict === "reclaim" ? readTimes(reader) : undefined;
   const waitMs = reader.varint();
   const { ids: ended, shortening } = readReaderIds(reader);
   const keys = readKeys(reader);
@@ -45,11 +51,18 @@ export function readLockRequest(reader: ByteReader): LockRequest {
     conflict: conflict === "pick" ? "look" : conflict,
     pick,
     grace,
+    sinceMs,
     waitMs,
     ended,
     keys,
     ...shortening,
   };
+}
+
+function readTimes(reader: ByteReader): readonly number[] {
+  const times: number[] = [];
+  for (let count = reader.varint(); count > 0; count--) times.push(reader.varint());
+  return times;
 }
 
 function readGrace(reader: ByteReader): LockGrace {

@@ -43,6 +43,8 @@ export interface LockOptions {
   readonly isUnderTableLock?: boolean;
   /** The caller has read the keys at the snapshot, and does not look at the values of the answer. */
   readonly isWithoutValues?: boolean;
+  /** The client has asked for the lock, and may count on it for other keys. Unless it is serializable, the commit gets 40001 if the lock is lost. */
+  readonly isExplicit?: boolean;
   /** As in ReadOptions. */
   readonly mayWithhold?: boolean;
 }

@@ -155,7 +155,7 @@ export class LockingReads {
       snapshot.trackKeys(keys);
     }
     if (isolation !== "serializable" || onlyExistence) {
-      locks.expect(keys, options.strength, answer.timestamp);
+      locks.expect(keys, options, answer.timestamp);
     } else locks.countUnexpected(1);
     if (answer.pending !== undefined) dependencies.add(key, answer.pending);
     return {
@@ -186,7 +186,7 @@ export class LockingReads {
       snapshot.trackKeys(keys);
     }
     if (isolation !== "serializable" || onlyExistence) {
-      locks.expect(keys, options.strength, grant.timestamp);
+      locks.expect(keys, options, grant.timestamp);
     }
     const values = own === undefined ? grant.values : [own.value];
     return { values, skipped: noPlaces, isStale: false };
@@ -204,7 +204,7 @@ export class LockingReads {
     if (seen.pending !== undefined) dependencies.add(keyAt(taken, 0), seen.pending);
     const onlyExistence = options.onlyExistence === true;
     if (isolation !== "serializable" || onlyExistence) {
-      if (options.isUnderTableLock !== true) locks.expect(taken, options.strength, seen.timestamp);
+      if (options.isUnderTableLock !== true) locks.expect(taken, options, seen.timestamp);
     } else if (options.isPassing !== true) locks.countUnexpected(taken.length);
     if (onlyExistence) return values;
     if (this.#mayKeepSnapshot(taken, options, seen.writtenAt)) {

@@ -12,6 +12,7 @@ import {
   type CommitRequest,
   type Decision,
   type Expectation,
+  type HeldLock,
   type FillRequest,
   type GetRequest,
   type PrewriteRequest,
@@ -113,7 +114,8 @@ export function encodeRequest({ clock, rangeId, request, follower }: RequestEnve
     case "commit":
       writer.raw(request.tag).timestamp(request.startTimestamp);
       writeOptionalTimestamp(writer, request.readTimestamp);
-      writer.timestamp(request.deadline).boolean(request.isRepeated).string(request.label);
+      writeAttempt(writer.timestamp(request.deadline), request);
+      writer.string(request.label);
       writeOptionalTimestamp(writer, request.notAfter);
       writeSpans(writer, request.readSpans);
       writeExpected(writer, request.expected ?? []);
@@ -231,7 +233,7 @@ function readRequest(reader: ByteReader, kind: RangeRequest["kind"] | undefined)
         startTimestamp: reader.timestamp(),
         readTimestamp: readOptionalTimestamp(reader),
         deadline: reader.timestamp(),
-        isRepeated: reader.boolean(),
+        ...readAttempt(reader),
         label: reader.string(),
         notAfter: readOptionalTimestamp(reader),
         readSpans: readSpans(reader),
@@ -375,6 +377,28 @@ function spansBytes(spans: readonly Span[]): number {
   let bytes = 0;
   for (const { start, end } of spans) bytes += start.length + (end?.length ?? 0) + 6;
   return bytes;
+}
+
+/** Before cluster version 20, the flags were `isRepeated` alone. */
+const attemptFlags = { isRepeated: 1, hasHeld: 2 } as const;
+
+function writeAttempt(writer: ByteWriter, { isRepeated, held }: CommitRequest): void {
+  writer.u8((isRepeated ? attemptFlags.isRepeated : 0) | (held ? attemptFlags.hasHeld : 0));
+  if (held === undefined) return;
+  writer.varint(held.length);
+  for (const { key, sinceMs } of held) writer.bytes(key).varint(sinceMs);
+}
+
+function readAttempt(reader: ByteReader): Pick<CommitRequest, "isRepeated" | "held"> {
+  const flags = reader.u8();
+  if (flags > (attemptFlags.isRepeated | attemptFlags.hasHeld))
+    throw new MalformedBytes("flags of a commit");
+  const isRepeated = (flags & attemptFlags.isRepeated) !== 0;
+  if ((flags & attemptFlags.hasHeld) === 0) return { isRepeated };
+  const held: HeldLock[] = [];
+  for (let count = reader.varint(); count > 0; count--)
+    held.push({ key: reader.bytes(), sinceMs: reader.varint() });
+  return { isRepeated, held };
 }
 
 function writeExpected(writer: ByteWriter, expected: readonly Expectation[]): void {

@@ -99,6 +99,8 @@ export class TransactionCommit {
     const { node, writer, seen, fence, lock } = this.#parts;
     const { id, firstTimestamp, label, signal, trace } = writer;
     const { readTimestamp, readSpans, expected, guard } = basis();
+    const explicit = seen.locks?.explicit;
+    const held = explicit?.held;
     return {
       id,
       startTimestamp: node.hlc.now(),
@@ -107,6 +109,8 @@ export class TransactionCommit {
       readSpans,
       expected,
       guard,
+      held: held?.length === 0 ? undefined : held,
+      requireHeld: (some) => explicit?.require(some, signal),
       fence,
       renewBasis: async () => {
         if (fence !== undefined) await fence.extend();

@@ -18,6 +18,7 @@ import { isTableLock } from "#range/lock-owner.ts";
 import type { BeginOptions } from "./api.ts";
 import type { TransactionNode } from "./commit-plan.ts";
 import { expectationsOf, isCheckedForChanges, type Seen } from "./expectations.ts";
+import { ExplicitLocks } from "./explicit-locks.ts";
 import { GrantedLocks, type Grant } from "./granted-locks.ts";
 import { findHeldKeys, type WantedLock } from "./held-keys.ts";
 import type { GraceOptions, LockOptions } from "./lock-options.ts";
@@ -94,6 +95,7 @@ export class TransactionLocks {
   /** For each range where locks were requested, the span of their keys. */
   readonly #asked = new Map<RangeId, Span>();
   #granted: GrantedLocks | undefined;
+  #explicit: ExplicitLocks | undefined;
 
   constructor(
     node: TransactionNode,
@@ -110,6 +112,10 @@ export class TransactionLocks {
 
   get owner(): LockingTransaction["owner"] {
     return this.#transaction.owner;
+  }
+
+  get explicit(): ExplicitLocks | undefined {
+    return this.#explicit;
   }
 
   /** About how many keys it holds. */
@@ -273,7 +279,18 @@ export class TransactionLocks {
   }
 
   /** From now on the keys must not change. For transactions whose reads are not validated. */
-  expect(keys: readonly Uint8Array[], strength: LockOptions["strength"], since: Timestamp): void {
+  expect(
+    keys: readonly Uint8Array[],
+    { strength, isExplicit }: Pick<LockOptions, "strength" | "isExplicit">,
+    since: Timestamp,
+  ): void {
+    if (isExplicit === true && strength !== "keyShare") {
+      (this.#explicit ??= new ExplicitLocks(this.#node, this.owner)).add(
+        keys,
+        since,
+        this.#savepoints,
+      );
+    }
     const held = strength === "keyShare" ? this.#kept : this.#unchanged;
     const names: string[] = [];
     for (const key of keys) {
@@ -316,6 +333,7 @@ export class TransactionLocks {
       this.#expectedCount -= last.names.length;
       this.#expected.pop();
     }
+    this.#explicit?.rollbackTo(savepoints);
     if (this.#savepointsAsked < savepoints) return;
     this.#savepointsAsked = savepoints - 1;
     this.#granted = undefined;

@@ -7,7 +7,7 @@ import { containsKey } from "#base/spans.ts";
 import { allSteps } from "#base/steps.ts";
 import { findWrite, type KeyWrite, type OrderedWrites } from "#storage/write-batch.ts";
 import { ExpiringMap } from "./expiring-map.ts";
-import type { HlcClock } from "./hlc-clock.ts";
+import { clockOffsetMsMax, type HlcClock } from "./hlc-clock.ts";
 import { firstNames, listedKeys, withinAny } from "./listed-keys.ts";
 import { isTableLock } from "./lock-owner.ts";
 import type { LockOwner, LockRecord } from "./lock-owner.ts";
@@ -100,8 +100,10 @@ export class LockTable {
     return this.#keys.size > 0 && this.#keys.has(keyString(key));
   }
 
-  isHeldBy(transactionId: Uint8Array, key: Uint8Array): boolean {
-    return findHolder(this.#keys.get(keyString(key)), tagName(transactionId)) !== undefined;
+  /** Whether the transaction has held the key since that time, by another node's clock. No lock is lost and granted again within their offset. */
+  isHeldBy(transactionId: Uint8Array, key: Uint8Array, sinceMs = Infinity): boolean {
+    const holder = findHolder(this.#keys.get(keyString(key)), tagName(transactionId));
+    return holder !== undefined && holder.sinceMs <= sinceMs + clockOffsetMsMax;
   }
 
   /** False if no other transaction holds or waits for the key, or for any key. */

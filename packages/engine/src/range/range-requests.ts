@@ -170,6 +170,12 @@ export interface Expectation extends SpanList {
   readonly onlyRemovals: boolean;
 }
 
+/** A lock that was granted by this time, in Unix milliseconds. One from later has been lost in between, and taken anew. */
+export interface HeldLock {
+  readonly key: Uint8Array;
+  readonly sinceMs: number;
+}
+
 /** A whole transaction in one range: validated, written in one log entry, answered when applied. */
 export interface CommitRequest {
   readonly kind: "commit";
@@ -204,6 +210,8 @@ export interface CommitRequest {
   readonly dependencies?: readonly PendingCommit[] | undefined;
   /** All writes, of which `writes` has only their samples. */
   readonly paged?: PagedWrites | undefined;
+  /** From cluster version 20 on. It is `tooLate` unless the transaction still holds these locks on this node. */
+  readonly held?: readonly HeldLock[] | undefined;
   /** From cluster version 11 on. The first of the writes is the anchor key, and all intents are below `startTimestamp`. */
   readonly decides?: Decision | undefined;
 }
@@ -390,10 +398,12 @@ export interface LockRequest {
    * `grace` is for tables, since cluster version 19: see table-grace.ts. It reads nothing. The answer is `blocked`, with the
    * writers to wait for, and with the key at which it has stopped, if there is one.
    *
-   * `reclaim` is for one advisory lock that the owner has got before, since cluster version 20. It reads nothing. The key is a skipped one
-   * if the lock is lost. The answer is not certain while the leaseholder waits for reclaims; other requests for such locks are then `blocked` by nobody.
+   * `reclaim` asks whether the owner still has these locks, since cluster version 20. It reads nothing, and skips the first key if any is lost. While
+   * the leaseholder waits for reclaims it grants a lost advisory lock again, and its answer is not certain. Other requests for those are then `blocked` by nobody.
    */
   readonly conflict: "wait" | "fail" | "skip" | "look" | "grace" | "reclaim";
+  /** Only with `reclaim`, for rows: the `sinceMs` of each key, as in HeldLock. */
+  readonly sinceMs?: readonly number[] | undefined;
   /** Only with `grace`. */
   readonly grace?: LockGrace | undefined;
   /** Only with `look`, and since cluster version 18. */

@@ -168,7 +168,10 @@ export class ServingCommits {
     const isInTime =
       mayCommitAt?.(timestamp) ?? (notAfter === undefined || !isBefore(notAfter, timestamp));
     const isInOrder = request.dependencies?.every((each) => each.precedes(this.#proposer)) ?? true;
-    if (!isInTime || !isInOrder) return { kind: "tooLate", timestamp };
+    const hasLocks =
+      request.held?.every(({ key, sinceMs }) => range.locks.isHeldBy(request.tag, key, sinceMs)) ??
+      true;
+    if (!isInTime || !isInOrder || !hasLocks) return { kind: "tooLate", timestamp };
     const blocked = range.blocked(request.tag, request.writes, request.paged);
     if (blocked !== undefined) return blocked;
     // Readers at or above the timestamp wait for the latch from here on.

@@ -119,8 +119,8 @@ export class ServingLocks {
     const { keys, owner, strength, savepoints } = request;
     const isOpen = this.#reclaimsLeftMs(request) > 0;
     const isHeld = keys.every(
-      (key) =>
-        this.#range.locks.isHeldBy(owner.transactionId, key) ||
+      (key, at) =>
+        this.#range.locks.isHeldBy(owner.transactionId, key, request.sinceMs?.[at]) ||
         (isOpen && this.#acquire({ key, owner, strength, savepoints })),
     );
     return this.#withoutValues(isHeld ? [] : [0], !isOpen);

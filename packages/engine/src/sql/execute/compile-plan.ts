@@ -409,7 +409,11 @@ export class PlanCompiler implements ExpressionCompiler {
     const [lock, ...others] = plan.locks;
     assert(lock !== undefined, "rows are locked for some table");
     if (others.length === 0) {
-      const input = this.lockingOperator(plan.input, { ...lock, isImplicit: false });
+      const input = this.lockingOperator(plan.input, {
+        ...lock,
+        isImplicit: false,
+        isExplicit: true,
+      });
       if (input.locks) return input.operator;
     }
     for (const scan of freeScansOf(plan)) this.#uncheckedScans.add(scan);

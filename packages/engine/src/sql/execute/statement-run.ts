@@ -153,6 +153,7 @@ export interface LockRequest extends Pick<
   | "takesPending"
   | "skipsChanged"
   | "isOrdered"
+  | "isExplicit"
   | "isWithoutValues"
   | "mayWithhold"
 > {
@@ -504,6 +505,7 @@ export class StatementRun {
       takesPending,
       skipsChanged,
       isOrdered: request.isOrdered === true,
+      isExplicit: request.isExplicit === true,
       isWithoutValues: request.isWithoutValues === true,
       mayWithhold: request.mayWithhold === true,
       isPassing,

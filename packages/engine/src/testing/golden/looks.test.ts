@@ -39,7 +39,29 @@ const grace = {
 
 const reclaim = {
   ...look,
-  request: { ...look.request, keys: [bytesOf("0161")], conflict: "reclaim" },
+  request: {
+    ...look.request,
+    conflict: "reclaim",
+    sinceMs: [1_750_000_001_000, 1_750_000_001_500],
+  },
+} as const;
+
+const holding = {
+  ...look,
+  request: {
+    kind: "commit",
+    tag: Buffer.alloc(8, 7),
+    startTimestamp: look.clock,
+    readTimestamp: undefined,
+    readSpans: [],
+    expected: [],
+    writes: [{ key: bytesOf("020201a0"), value: bytesOf("01"), mustBeAbsent: false }],
+    deadline: look.clock,
+    isRepeated: true,
+    label: "worker",
+    notAfter: undefined,
+    held: [{ key: bytesOf("020101a0"), sinceMs: 1_750_000_001_000 }],
+  },
 } as const;
 
 test.each([
@@ -47,7 +69,8 @@ test.each([
   ["picks-v18.json", picking],
   ["grace-v19.json", grace],
   ["reclaim-v20.json", reclaim],
-])("the request for locks in %s is read, and still written so", (name, asked) => {
+  ["held-v20.json", holding],
+])("the request about locks in %s is read, and still written so", (name, asked) => {
   const file = new URL(name, import.meta.url);
   const written = { request: hex(joined(encodeRequest(asked))) };
   if (process.env["REWRITE"] === "1") {

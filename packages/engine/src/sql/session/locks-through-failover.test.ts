@@ -132,9 +132,10 @@ test("below cluster version 20, a lock is lost with its leaseholder as before", 
 });
 
 /** Nothing but the lock keeps two workers from drawing the same number. */
-async function drawNumbersUnderFaults(seed: number) {
+async function drawNumbersUnderFaults(seed: number, lock: string) {
   const { cluster, time, holder } = await open(seed);
-  await holder.run("CREATE TABLE drawn (n bigint)");
+  await holder.run(`CREATE TABLE drawn (n bigint);
+    CREATE TABLE mutex (id int PRIMARY KEY, uses int); INSERT INTO mutex VALUES (1, 0)`);
   // Each commit then writes in two ranges.
   if (seed % 2 === 0)
     await time.run(cluster.node(1).running.cluster.splits.splitAt(tablePrefix(splitTableId + 1)));
@@ -145,7 +146,7 @@ async function drawNumbersUnderFaults(seed: number) {
     for (let session = await client.connect(); !isOver;) {
       const { error } = await runText(
         session,
-        `BEGIN ISOLATION LEVEL READ COMMITTED; SELECT pg_advisory_xact_lock(7);
+        `BEGIN ISOLATION LEVEL READ COMMITTED; ${lock.replace("$maybe", random.pick(["true", "false"]))};
         INSERT INTO t VALUES ('');
         INSERT INTO drawn SELECT count(*) FROM drawn; SELECT pg_sleep(${random.pick([0.05, 0.3, 2])}); COMMIT`,
       );
@@ -180,11 +181,46 @@ async function drawNumbersUnderFaults(seed: number) {
   return { count: Number(count), repeated: Number(repeated) };
 }
 
-test.each([1, 2, 5])(
-  "no two blocks are under one lock at once, whatever fails, seed %i",
-  async (seed) => {
-    const { count, repeated } = await drawNumbersUnderFaults(seed);
+const rowLock = "SELECT FROM mutex WHERE id = 1 FOR UPDATE";
+/** With the last, a block may take its lost lock anew. */
+const locks = [
+  "SELECT pg_advisory_xact_lock(7)",
+  rowLock,
+  `${rowLock}; UPDATE mutex SET uses = uses + 1 WHERE $maybe`,
+];
+
+test.each([1, 6, 11].flatMap((seed) => locks.map((lock, kind) => ({ seed, lock, kind }))))(
+  "no two blocks commit under one lock at once, whatever fails, seed $seed, lock $kind",
+  async ({ seed, lock }) => {
+    const { count, repeated } = await drawNumbersUnderFaults(seed, lock);
     expect(count).toBeGreaterThan(5);
     expect(repeated).toBe(0);
   },
 );
+
+test.each([
+  ["", "lost row lock"],
+  ["; UPDATE t SET who = 'later'", "lost row lock"],
+  ["; ROLLBACK TO before", "COMMIT"],
+])(
+  "a block whose row lock has died with its leaseholder does not commit%s",
+  async (rest, outcome) => {
+    const { cluster, time, holder } = await open();
+    await holder.run("INSERT INTO t VALUES ('parent')");
+    await holder.run(
+      `BEGIN ISOLATION LEVEL READ COMMITTED; SAVEPOINT before; SELECT FROM t FOR UPDATE${rest}`,
+    );
+    cluster.crash(1);
+    await time.runFor(5_000);
+    expect(await holder.run("INSERT INTO t VALUES ('child'); COMMIT")).toContain(outcome);
+  },
+);
+
+test("one whose lease was handed on does", async () => {
+  const { cluster, time, holder } = await open();
+  await holder.run("INSERT INTO t VALUES ('parent')");
+  await holder.run("BEGIN ISOLATION LEVEL READ COMMITTED; SELECT FROM t FOR UPDATE");
+  cluster.node(1).running.stores.replica(1)?.transferLease(3);
+  await time.runFor(1_000);
+  expect(await holder.run("INSERT INTO t VALUES ('child'); COMMIT")).not.toContain("ERROR");
+});
