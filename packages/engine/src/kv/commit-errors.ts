@@ -36,15 +36,11 @@ export function conflictError(conflict: {
 }
 
 export function lostLock(): SqlError {
-  return new SqlError(
-    "serialization_failure",
-    "could not serialize access due to a lost row lock",
-    {
-      detail:
-        "The node that kept a lock of this transaction has failed or could not reach it, so another transaction may have had the row.",
-      hint,
-    },
-  );
+  return new SqlError("serialization_failure", "could not serialize access due to a lost lock", {
+    detail:
+      "The node that kept a lock of this transaction has failed or could not reach it, so another transaction may have had it meanwhile.",
+    hint,
+  });
 }
 
 export function lostDependency(): SqlError {

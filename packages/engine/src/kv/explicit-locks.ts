@@ -12,7 +12,7 @@ import { firstOf, isMoved, overRanges, partsOfKeys } from "./over-ranges.ts";
 const keysMax = 64;
 
 /**
- * The rows that a client has asked to lock, as with FOR UPDATE. It may count on their locks for other rows, as those of a parent's children.
+ * The rows and tables that a client has asked to lock, as with FOR UPDATE. It may count on their locks for other rows, as those of a parent's children.
  * That the rows are unchanged does not show that nobody else had them, so the commit also requires that the locks still stand.
  */
 export class ExplicitLocks {

@@ -49,7 +49,10 @@ export interface LockOptions {
   readonly mayWithhold?: boolean;
 }
 
-export interface TableLockOptions extends Pick<LockOptions, "timeoutMs" | "mayStay"> {
+export interface TableLockOptions extends Pick<
+  LockOptions,
+  "timeoutMs" | "mayStay" | "isExplicit"
+> {
   /** Default `table`. */
   readonly strength?: TableLockStrength;
 }

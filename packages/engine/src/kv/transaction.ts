@@ -322,7 +322,7 @@ export class Transaction implements KvTransaction {
 
   async lockTable(
     tableId: number,
-    { timeoutMs, strength = "table", mayStay = false }: TableLockOptions,
+    { timeoutMs, strength = "table", ...rest }: TableLockOptions,
   ): Promise<boolean> {
     this.#expectWritable("lock rows");
     if (strength !== "noKeyUpdate") {
@@ -332,7 +332,7 @@ export class Transaction implements KvTransaction {
     const keys = places.map(({ key }) => key);
     // This one leaves the rows to others. As a read in the table, it would keep the snapshot behind the change that it waited for.
     const isUnread = strength === "noKeyUpdate";
-    const options = { strength, conflict: "wait", timeoutMs, mayStay, isUnread } as const;
+    const options = { strength, conflict: "wait", timeoutMs, isUnread, ...rest } as const;
     return !(await this.lock(keys, options)).isStale;
   }
 

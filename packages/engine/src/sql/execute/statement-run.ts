@@ -172,11 +172,9 @@ const tableLocks = {
 /** One for each key; undefined where it has none. */
 type Values = readonly (Uint8Array | undefined)[];
 
-interface TableLockOptions {
+interface TableLockOptions extends Pick<LockOptions, "mayStay" | "isExplicit"> {
   readonly mayWait?: boolean;
   readonly mode?: TableLockMode;
-  /** The statement can do with the snapshot that it has, see LockOptions. */
-  readonly mayStay?: boolean;
 }
 
 /** A statement that can keep no more locks of rows locks their table after so many. */
@@ -545,7 +543,7 @@ export class StatementRun {
   /** The lock alone, without a look at what schema changes have to catch up with. */
   async takeTableLock(
     table: TableDescriptor,
-    { mayWait = true, mode = "exclusive", mayStay = false }: TableLockOptions = {},
+    { mayWait = true, mode = "exclusive", ...options }: TableLockOptions = {},
   ): Promise<void> {
     // Nobody else writes there. The lock would move the snapshot, which a changed row that was read before makes a conflict.
     if (this.catalog.isNew(table) || this.catalog.snapshot.isTemporary(table)) return;
@@ -556,7 +554,7 @@ export class StatementRun {
     const locking = this.transaction.lockTable(table.id, {
       timeoutMs,
       strength: tableLocks[mode],
-      mayStay,
+      ...options,
     });
     if (!(await this.pacer.place.releaseWhile("lock", locking))) throw new StaleRows();
   }

@@ -185,6 +185,7 @@ const rowLock = "SELECT FROM mutex WHERE id = 1 FOR UPDATE";
 /** With the last, a block may take its lost lock anew. */
 const locks = [
   "SELECT pg_advisory_xact_lock(7)",
+  "LOCK TABLE mutex IN EXCLUSIVE MODE",
   rowLock,
   `${rowLock}; UPDATE mutex SET uses = uses + 1 WHERE $maybe`,
 ];
@@ -199,8 +200,8 @@ test.each([1, 6, 11].flatMap((seed) => locks.map((lock, kind) => ({ seed, lock, 
 );
 
 test.each([
-  ["", "lost row lock"],
-  ["; UPDATE t SET who = 'later'", "lost row lock"],
+  ["", "lost lock"],
+  ["; UPDATE t SET who = 'later'", "lost lock"],
   ["; ROLLBACK TO before", "COMMIT"],
 ])(
   "a block whose row lock has died with its leaseholder does not commit%s",
@@ -216,11 +217,27 @@ test.each([
   },
 );
 
-test("one whose lease was handed on does", async () => {
-  const { cluster, time, holder } = await open();
-  await holder.run("INSERT INTO t VALUES ('parent')");
-  await holder.run("BEGIN ISOLATION LEVEL READ COMMITTED; SELECT FROM t FOR UPDATE");
-  cluster.node(1).running.stores.replica(1)?.transferLease(3);
-  await time.runFor(1_000);
-  expect(await holder.run("INSERT INTO t VALUES ('child'); COMMIT")).not.toContain("ERROR");
-});
+test.each(["SELECT FROM t FOR UPDATE", "LOCK TABLE t"])(
+  "one does whose range was handed on, split and merged: %s",
+  async (lock) => {
+    const { cluster, time, holder } = await open();
+    await holder.run("INSERT INTO t VALUES ('parent')");
+    await holder.run(`BEGIN ISOLATION LEVEL READ COMMITTED; ${lock}`);
+    const handOn = async (rangeId: number, to: number) => {
+      cluster
+        .node(cluster.leaseholder(rangeId) ?? 1)
+        .running.stores.replica(rangeId)
+        ?.transferLease(to);
+      await time.runFor(1_000);
+      expect(cluster.leaseholder(rangeId)).toBe(to);
+    };
+    await handOn(1, 3);
+    const { splits, merges } = cluster.node(1).running.cluster;
+    expect((await time.run(splits.splitAt(tablePrefix(splitTableId)))).kind).toBe("done");
+    await time.runFor(1_000);
+    await handOn(2, 1);
+    expect((await time.run(merges.merge(1))).kind).toBe("done");
+    await time.runFor(1_000);
+    expect(await holder.run("INSERT INTO t VALUES ('child'); COMMIT")).not.toContain("ERROR");
+  },
+);
