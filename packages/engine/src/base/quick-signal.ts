@@ -41,6 +41,17 @@ export class QuickSignal extends EventTarget implements AbortSignal {
   }
 }
 
+/** Rejects with the signal's reason as soon as that is aborted. The work goes on, for whoever else waits for it. */
+export function unlessAborted<T>(work: Promise<T>, signal: AbortSignal | undefined): Promise<T> {
+  if (signal === undefined) return work;
+  return new Promise((resolve, reject) => {
+    const giveUp = (): void => reject(signal.reason);
+    const forget = onAbort(signal, giveUp);
+    if (signal.aborted) giveUp();
+    void work.then(resolve, reject).finally(forget);
+  });
+}
+
 /** Calls back when the signal is aborted, unless it is already. Returns what ends the wait. */
 export function onAbort(signal: AbortSignal, run: () => void): () => void {
   if (signal instanceof QuickSignal) return signal.whenAborted(run);

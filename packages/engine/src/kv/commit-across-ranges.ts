@@ -218,7 +218,7 @@ class CommitAcrossRanges {
     const { intents } = this.#begun;
     const { trace, signal, fence } = this.#plan;
     // The timestamp has been chosen, and whoever reads above it has the transaction ask again with a later one.
-    if (fence !== undefined) await fence.extend();
+    if (fence !== undefined) await fence.extend(signal);
     let mayBeDone = false;
     for (;;) {
       const transaction = this.#begun.transaction();

@@ -1,6 +1,7 @@
 import { assert } from "#base/assert.ts";
 import { compareBytes, equalBytes } from "#base/bytes.ts";
 import type { Timestamp } from "#base/hlc.ts";
+import type { RangeId } from "#base/ids.ts";
 import type { LockOwner } from "#range/lock-owner.ts";
 import type { HeldLock } from "#range/range-requests.ts";
 import { lostLock } from "./commit-errors.ts";
@@ -8,8 +9,14 @@ import type { TransactionNode } from "./commit-plan.ts";
 import { reclaimRequest } from "./confirm-lock.ts";
 import { firstOf, isMoved, overRanges, partsOfKeys } from "./over-ranges.ts";
 
-/** A range loses all locks of a transaction together, so the first ones mostly stand for the others. */
+/** A range loses all locks of a transaction together, so beyond this many, one stands for the others of its range. */
 const keysMax = 64;
+
+interface NotedLock extends HeldLock {
+  /** Where it was granted. */
+  readonly rangeId: RangeId;
+  readonly savepoints: number;
+}
 
 /**
  * The rows and tables that a client has asked to lock, as with FOR UPDATE. It may count on their locks for other rows, as those of a parent's children.
@@ -18,7 +25,7 @@ const keysMax = 64;
 export class ExplicitLocks {
   readonly #node: TransactionNode;
   readonly #owner: LockOwner;
-  #locked: (HeldLock & { readonly savepoints: number })[] = [];
+  #locked: NotedLock[] = [];
 
   constructor(node: TransactionNode, owner: LockOwner) {
     this.#node = node;
@@ -31,11 +38,12 @@ export class ExplicitLocks {
     return this.#locked.toSorted((a, b) => compareBytes(a.key, b.key));
   }
 
-  add(keys: readonly Uint8Array[], since: Timestamp, savepoints: number): void {
+  add(keys: readonly Uint8Array[], rangeId: RangeId, since: Timestamp, savepoints: number): void {
     for (const key of keys) {
-      if (this.#locked.length >= keysMax) return;
+      const isFull = this.#locked.length >= keysMax;
+      if (isFull && this.#locked.some((each) => each.rangeId === rangeId)) return;
       if (this.#locked.some((each) => equalBytes(each.key, key))) continue;
-      this.#locked.push({ key, sinceMs: since.wallMs, savepoints });
+      this.#locked.push({ key, sinceMs: since.wallMs, rangeId, savepoints });
     }
   }
 

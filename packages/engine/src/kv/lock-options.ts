@@ -43,16 +43,13 @@ export interface LockOptions {
   readonly isUnderTableLock?: boolean;
   /** The caller has read the keys at the snapshot, and does not look at the values of the answer. */
   readonly isWithoutValues?: boolean;
-  /** The client has asked for the lock, and may count on it for other keys. Unless it is serializable, the commit gets 40001 if the lock is lost. */
-  readonly isExplicit?: boolean;
+  /** The client has asked for the lock, and may count on it for other keys. The commit gets 40001 if the lock is lost. */
+  readonly mustLast?: boolean;
   /** As in ReadOptions. */
   readonly mayWithhold?: boolean;
 }
 
-export interface TableLockOptions extends Pick<
-  LockOptions,
-  "timeoutMs" | "mayStay" | "isExplicit"
-> {
+export interface TableLockOptions extends Pick<LockOptions, "timeoutMs" | "mayStay" | "mustLast"> {
   /** Default `table`. */
   readonly strength?: TableLockStrength;
 }
@@ -98,6 +95,6 @@ export type LockStanding = "held" | "reclaimed" | "lost";
 export interface CommitFence {
   /** From now on, at least. It may be negative. */
   readonly leftMs: number;
-  /** Afterwards a second is left. Throws if the commit must not take place; undefined: there is nothing to wait for. */
-  extend(): Promise<void> | undefined;
+  /** Afterwards a second is left. Throws if the commit must not take place, or when the signal is aborted; undefined: there is nothing to wait for. */
+  extend(signal: AbortSignal | undefined): Promise<void> | undefined;
 }

@@ -154,8 +154,9 @@ export class LockingReads {
       if (!snapshot.seeNow(location, answer)) return undefined;
       snapshot.trackKeys(keys);
     }
+    locks.relyOn(keys, options, location, answer.timestamp);
     if (isolation !== "serializable" || onlyExistence) {
-      locks.expect(keys, options, answer.timestamp);
+      locks.expect(keys, options.strength, answer.timestamp);
     } else locks.countUnexpected(1);
     if (answer.pending !== undefined) dependencies.add(key, answer.pending);
     return {
@@ -185,8 +186,9 @@ export class LockingReads {
       if (!snapshot.seeNow(grant.location, seen)) return undefined;
       snapshot.trackKeys(keys);
     }
+    locks.relyOn(keys, options, grant.location, grant.timestamp);
     if (isolation !== "serializable" || onlyExistence) {
-      locks.expect(keys, options, grant.timestamp);
+      locks.expect(keys, options.strength, grant.timestamp);
     }
     const values = own === undefined ? grant.values : [own.value];
     return { values, skipped: noPlaces, isStale: false };
@@ -203,8 +205,9 @@ export class LockingReads {
     const taken = wanted.slice(0, values.length).filter((_, at) => !skipped.has(at));
     if (seen.pending !== undefined) dependencies.add(keyAt(taken, 0), seen.pending);
     const onlyExistence = options.onlyExistence === true;
+    locks.relyOn(taken, options, location, seen.timestamp);
     if (isolation !== "serializable" || onlyExistence) {
-      if (options.isUnderTableLock !== true) locks.expect(taken, options, seen.timestamp);
+      if (options.isUnderTableLock !== true) locks.expect(taken, options.strength, seen.timestamp);
     } else if (options.isPassing !== true) locks.countUnexpected(taken.length);
     if (onlyExistence) return values;
     if (this.#mayKeepSnapshot(taken, options, seen.writtenAt)) {

@@ -113,7 +113,7 @@ export class TransactionCommit {
       requireHeld: (some) => explicit?.require(some, signal),
       fence,
       renewBasis: async () => {
-        if (fence !== undefined) await fence.extend();
+        if (fence !== undefined) await fence.extend(signal);
         await seen.snapshot.renewPromise();
         return basis();
       },

@@ -14,7 +14,7 @@ import {
   type TransactionId,
 } from "#range/range-requests.ts";
 import type { BlockedResponse, IntentsResponse, LockedResponse } from "#range/range-responses.ts";
-import { isTableLock } from "#range/lock-owner.ts";
+import { isTableLock, type LockStrength } from "#range/lock-owner.ts";
 import type { BeginOptions } from "./api.ts";
 import type { TransactionNode } from "./commit-plan.ts";
 import { expectationsOf, isCheckedForChanges, type Seen } from "./expectations.ts";
@@ -278,19 +278,20 @@ export class TransactionLocks {
     }
   }
 
-  /** From now on the keys must not change. For transactions whose reads are not validated. */
-  expect(
+  /** The locks of these keys must still stand at the commit, if they are ones that the client counts on. */
+  relyOn(
     keys: readonly Uint8Array[],
-    { strength, isExplicit }: Pick<LockOptions, "strength" | "isExplicit">,
+    { strength, mustLast }: Pick<LockOptions, "strength" | "mustLast">,
+    { descriptor }: RangeLocation,
     since: Timestamp,
   ): void {
-    if (isExplicit === true && strength !== "keyShare") {
-      (this.#explicit ??= new ExplicitLocks(this.#node, this.owner)).add(
-        keys,
-        since,
-        this.#savepoints,
-      );
-    }
+    if (mustLast !== true || strength === "keyShare") return;
+    this.#explicit ??= new ExplicitLocks(this.#node, this.owner);
+    this.#explicit.add(keys, descriptor.rangeId, since, this.#savepoints);
+  }
+
+  /** From now on the keys must not change. For transactions whose reads are not validated. */
+  expect(keys: readonly Uint8Array[], strength: LockStrength, since: Timestamp): void {
     const held = strength === "keyShare" ? this.#kept : this.#unchanged;
     const names: string[] = [];
     for (const key of keys) {

@@ -248,7 +248,7 @@ export class Transaction implements KvTransaction {
     this.#expectWritable("keep rows");
     const since = this.#snapshot.timestamp;
     assert(since !== undefined, "the keys were read");
-    this.#lockTable().expect(keys, { strength: "keyShare" }, since);
+    this.#lockTable().expect(keys, "keyShare", since);
   }
 
   overrule(span: Span): void {

@@ -412,7 +412,7 @@ export class PlanCompiler implements ExpressionCompiler {
       const input = this.lockingOperator(plan.input, {
         ...lock,
         isImplicit: false,
-        isExplicit: true,
+        mustLast: true,
       });
       if (input.locks) return input.operator;
     }

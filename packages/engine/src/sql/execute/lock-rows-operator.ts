@@ -55,7 +55,7 @@ export class LockRowsOperator implements Operator {
       // The rows were read at the snapshot. Another worker of a queue may have finished with one since.
       lock: {
         ...lock,
-        isExplicit: true,
+        mustLast: true,
         isWithoutValues: true,
         skipsChanged: lock.conflict === "skip" && lock.strength !== "keyShare",
       },

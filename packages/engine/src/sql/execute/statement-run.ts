@@ -153,7 +153,7 @@ export interface LockRequest extends Pick<
   | "takesPending"
   | "skipsChanged"
   | "isOrdered"
-  | "isExplicit"
+  | "mustLast"
   | "isWithoutValues"
   | "mayWithhold"
 > {
@@ -172,7 +172,7 @@ const tableLocks = {
 /** One for each key; undefined where it has none. */
 type Values = readonly (Uint8Array | undefined)[];
 
-interface TableLockOptions extends Pick<LockOptions, "mayStay" | "isExplicit"> {
+interface TableLockOptions extends Pick<LockOptions, "mayStay" | "mustLast"> {
   readonly mayWait?: boolean;
   readonly mode?: TableLockMode;
 }
@@ -503,7 +503,7 @@ export class StatementRun {
       takesPending,
       skipsChanged,
       isOrdered: request.isOrdered === true,
-      isExplicit: request.isExplicit === true,
+      mustLast: request.mustLast === true,
       isWithoutValues: request.isWithoutValues === true,
       mayWithhold: request.mayWithhold === true,
       isPassing,

@@ -113,6 +113,28 @@ test("an idle one is told while it is still cut off", async () => {
   expect(holder.ended).toHaveBeenCalledOnce();
 });
 
+test.each([
+  ["a commit", "INSERT INTO t VALUES ('holder')"],
+  ["a further lock", "SELECT pg_advisory_lock(7)"],
+])("%s that waits for a confirmation ends at its timeout, and leaves nothing", async (_, text) => {
+  const { cluster, time, holder, rival } = await open();
+  await holder.run("INSERT INTO t VALUES ('first')");
+  await holder.run("SET statement_timeout = 300; SELECT pg_advisory_lock(7)");
+  await holder.run(text.startsWith("INSERT") ? `BEGIN; ${text}` : "SELECT");
+  cluster.network.partition([[2], [1, 3]]);
+  await time.runFor(1_700);
+  const startMs = time.nowMs;
+  expect(await holder.run(text.startsWith("INSERT") ? "COMMIT" : text)).toContain("57014");
+  expect(time.nowMs - startMs).toBeLessThan(500);
+  cluster.network.heal();
+  await time.runFor(3_000);
+  expect(await rival.run(tryLock(7))).toContain("taken");
+  await holder.run("SELECT pg_advisory_unlock(7)");
+  await time.runFor(100);
+  expect(await rival.run(tryLock(7))).toContain("got it");
+  expect(await rival.run("SELECT 'rows: ' || count(*) FROM t")).toContain("rows: 1");
+});
+
 test("a session that has released its locks is not ended", async () => {
   const { cluster, time, holder } = await open();
   await holder.run("SELECT pg_advisory_lock(7)");
@@ -144,9 +166,10 @@ async function drawNumbersUnderFaults(seed: number, lock: string) {
   const work = async (nodeId: number): Promise<void> => {
     const client = await SqlClient.onNode(cluster, nodeId);
     for (let session = await client.connect(); !isOver;) {
+      const level = random.pick(["READ COMMITTED", "READ COMMITTED", "SERIALIZABLE"]);
       const { error } = await runText(
         session,
-        `BEGIN ISOLATION LEVEL READ COMMITTED; ${lock.replace("$maybe", random.pick(["true", "false"]))};
+        `BEGIN ISOLATION LEVEL ${level}; ${lock.replace("$maybe", random.pick(["true", "false"]))};
         INSERT INTO t VALUES ('');
         INSERT INTO drawn SELECT count(*) FROM drawn; SELECT pg_sleep(${random.pick([0.05, 0.3, 2])}); COMMIT`,
       );
@@ -216,6 +239,42 @@ test.each([
     expect(await holder.run("INSERT INTO t VALUES ('child'); COMMIT")).toContain(outcome);
   },
 );
+
+test.each(["REPEATABLE READ", "SERIALIZABLE"])(
+  "nor does one under %s, beside one that has got the lock and does not check its reads",
+  async (level) => {
+    const { cluster, time, holder, rival } = await open();
+    await holder.run("CREATE TABLE children (n int); INSERT INTO t VALUES ('parent')");
+    const adopt =
+      "SELECT FROM t FOR UPDATE; INSERT INTO children SELECT 1 WHERE NOT EXISTS (SELECT FROM children)";
+    await holder.run(`BEGIN ISOLATION LEVEL ${level}; ${adopt}`);
+    cluster.crash(1);
+    await time.runFor(5_000);
+    await rival.run(`BEGIN ISOLATION LEVEL READ COMMITTED; ${adopt}`);
+    expect(await holder.run("COMMIT")).toContain("lost lock");
+    expect(await rival.run("COMMIT")).toBe("COMMIT");
+  },
+);
+
+test.each([
+  ["there", "INSERT INTO many VALUES (0)"],
+  ["in both ranges", "INSERT INTO many VALUES (0); INSERT INTO t VALUES ('child')"],
+])("nor one that has many locks in a range that lives on, with writes %s", async (_, writes) => {
+  const { cluster, time, holder } = await open();
+  await holder.run(`CREATE TABLE many (id int PRIMARY KEY);
+    INSERT INTO many SELECT generate_series(1, 100); INSERT INTO t VALUES ('parent')`);
+  await time.run(cluster.node(1).running.cluster.splits.splitAt(tablePrefix(splitTableId + 1)));
+  await time.runFor(1_000);
+  cluster.node(1).running.stores.replica(2)?.transferLease(2);
+  await time.runUntil(() => cluster.leaseholder(2) === 2, 2_000);
+  await holder.run(
+    "BEGIN ISOLATION LEVEL READ COMMITTED; SELECT FROM many FOR UPDATE; SELECT FROM t FOR UPDATE",
+  );
+  expect(cluster.leaseholder(1)).toBe(1);
+  cluster.crash(1);
+  await time.runFor(5_000);
+  expect(await holder.run(`${writes}; COMMIT`)).toContain("lost lock");
+});
 
 test.each(["SELECT FROM t FOR UPDATE", "LOCK TABLE t"])(
   "one does whose range was handed on, split and merged: %s",

@@ -32,7 +32,7 @@ export async function runLockTable(
     for (const table of tables) {
       for (let attempt = 1; ; attempt++) {
         try {
-          await run.lockTable(table, { mayWait, mode, mayStay: !isAtStart, isExplicit: true });
+          await run.lockTable(table, { mayWait, mode, mayStay: !isAtStart, mustLast: true });
           break;
         } catch (error) {
           const isConflict = isSqlError(error) && error.condition === "serialization_failure";

@@ -421,7 +421,7 @@ export class SessionState {
       }
       assert(transaction.staged?.mayCommit !== false, "staged indexes were not published");
       const { fence } = this.advisoryLocks;
-      if (fence !== undefined) await fence.extend();
+      if (fence !== undefined) await fence.extend(this.signal);
       this.#timers.endTransaction();
       const outcome = await transaction.kv.commit(fence);
       isCommitted = outcome.kind === "committed";

@@ -25,7 +25,7 @@ export interface AdvisoryRequest {
   readonly waitMsMax: number | undefined;
 }
 
-interface HeldLock {
+interface AdvisoryLock {
   readonly key: Uint8Array;
   readonly transaction: KvTransaction;
   strength: LockStrength;
@@ -63,7 +63,7 @@ export interface AdvisoryLocksOptions {
  */
 export class AdvisoryLocks {
   readonly #options: AdvisoryLocksOptions;
-  readonly #held = new Map<string, HeldLock>();
+  readonly #held = new Map<string, AdvisoryLock>();
   readonly #watch: LockWatch;
   /** What the present transaction has taken, in order. */
   readonly #taken: { readonly name: string; readonly mode: AdvisoryMode }[] = [];
@@ -117,7 +117,13 @@ export class AdvisoryLocks {
     held.counts[scope][mode]++;
     if (scope === "transaction") this.#taken.push({ name, mode });
     else this.#done.push({ name, mode, isRelease: false });
-    await this.#watch.extend();
+    try {
+      await this.#watch.extend(this.#options.signal());
+    } catch (error) {
+      // A client that gets an error will not release the lock. That of a transaction ends with its rollback.
+      if (scope === "session") this.rewind(this.mark() - 1);
+      throw error;
+    }
     return true;
   }
 
@@ -241,7 +247,7 @@ export class AdvisoryLocks {
     return true;
   }
 
-  #dropUnused(name: string, { counts, transaction }: HeldLock): void {
+  #dropUnused(name: string, { counts, transaction }: AdvisoryLock): void {
     const isUsed = Object.values(counts).some(({ shared, exclusive }) => shared + exclusive > 0);
     if (isUsed) return;
     this.#held.delete(name);

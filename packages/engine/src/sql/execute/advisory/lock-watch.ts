@@ -1,5 +1,5 @@
 import { isSqlError, SqlError } from "#base/errors.ts";
-import { QuickSignal } from "#base/quick-signal.ts";
+import { QuickSignal, unlessAborted } from "#base/quick-signal.ts";
 import type { KvTransaction, LockStrength } from "#kv/api.ts";
 import { reclaimMs, type CommitFence, type LockStanding } from "#kv/lock-options.ts";
 import type { Cancel, Clock } from "#runtime/ports.ts";
@@ -62,10 +62,10 @@ export class LockWatch implements CommitFence {
   }
 
   /** 57P02 if the locks are lost. */
-  extend(): Promise<void> | undefined {
+  extend(signal: AbortSignal | undefined): Promise<void> | undefined {
     if (this.#loss !== undefined) throw this.#loss;
     if (this.#options.locks.size === 0 || this.#ageMs < freshMs) return undefined;
-    return this.#confirm().then(() => this.extend());
+    return unlessAborted(this.#confirm(), signal).then(() => this.extend(signal));
   }
 
   get #ageMs(): number {
