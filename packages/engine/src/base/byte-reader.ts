@@ -1,5 +1,6 @@
 import { shortText, uint32At } from "./bytes.ts";
 import type { Timestamp } from "./hlc.ts";
+import { textOfUtf8 } from "./utf8-text.ts";
 
 /** The bytes are not what their format promises: cut short, too long, or a value out of range. */
 export class MalformedBytes extends Error {
@@ -121,7 +122,7 @@ export class ByteReader {
     const length = this.varint();
     const at = this.#take(length);
     const ascii = shortText(this.#buffer, at, length, 0x7f);
-    return ascii ?? this.#buffer.toString("utf8", at, at + length);
+    return ascii ?? textOfUtf8(this.#buffer, at, at + length);
   }
 
   /** A copy of the next bytes, with a character for each. */

@@ -3,6 +3,7 @@ import { MalformedBytes } from "./byte-reader.ts";
 import { copyStart, pooledCopy, shortText } from "./bytes.ts";
 import { bigintOf, numberOf } from "./int64.ts";
 import { StartViews } from "./start-views.ts";
+import { textOfUtf8 } from "./utf8-text.ts";
 
 /**
  * Order-preserving encodings of key columns. Comparing two keys as bytes gives PostgreSQL's order of their
@@ -471,8 +472,7 @@ export class KeyReader {
     if (end < 0) throw new MalformedBytes("key text does not end");
     if (buffer[end + 1] === 0x01) {
       const start = this.#offset;
-      const value =
-        shortText(buffer, start, end - start, 0x7f) ?? buffer.toString("utf8", start, end);
+      const value = shortText(buffer, start, end - start, 0x7f) ?? textOfUtf8(buffer, start, end);
       this.#offset = end + 2;
       return value;
     }

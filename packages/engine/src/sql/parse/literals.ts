@@ -118,15 +118,21 @@ export function isNamePart(char: number): boolean {
 }
 
 function quotedEnd(text: string, start: number, hasEscapes: boolean): number {
-  const closing = text.charAt(start);
-  // By indexOf, and not one by one: a literal may have many megabytes.
-  let at = text.indexOf(closing, start + 1);
+  const code = text.charCodeAt(start);
+  let at = nextQuote(text, start + 1, code);
   while (at !== -1) {
-    if (hasEscapes && isEscaped(text, at)) at = text.indexOf(closing, at + 1);
-    else if (text.charAt(at + 1) === closing) at = text.indexOf(closing, at + 2);
+    if (hasEscapes && isEscaped(text, at)) at = nextQuote(text, at + 1, code);
+    else if (text.charCodeAt(at + 1) === code) at = nextQuote(text, at + 2, code);
     else return at + 1;
   }
   return text.length;
+}
+
+/** A literal may have many megabytes, so `indexOf` goes over most of it. To call that takes as long as to look at a few characters. */
+function nextQuote(text: string, from: number, code: number): number {
+  const nearEnd = Math.min(from + 8, text.length);
+  for (let at = from; at < nearEnd; at++) if (text.charCodeAt(at) === code) return at;
+  return text.indexOf(String.fromCharCode(code), nearEnd);
 }
 
 /** It looks back: a search for the next backslash would go on to the end of the text for each string without one. */

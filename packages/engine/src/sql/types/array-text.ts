@@ -1,5 +1,5 @@
 import { SqlError } from "#base/errors.ts";
-import { checkJoinedLength, replaceParts } from "./characters.ts";
+import { checkJoinedLength, escapeQuotes } from "./characters.ts";
 import { SqlArray } from "./datum.ts";
 import type { Datum, SqlRecord } from "./datum.ts";
 import { splitAtParts } from "./find-part.ts";
@@ -231,12 +231,7 @@ const arrayItemNeedsQuotes = /[ \t-\r{},"\\]/;
 export function quoteArrayItem(text: string): string {
   const readsAsNull = text.length === 4 && text.toLowerCase() === "null";
   if (text !== "" && !readsAsNull && !arrayItemNeedsQuotes.test(text)) return text;
-  return `"${escaped(text, '\\"')}"`;
-}
-
-/** 54000 when that gets too long: each row or array around a value doubles its quotes. */
-export function escaped(text: string, quote: string): string {
-  return replaceParts(replaceParts(text, "\\", "\\\\"), '"', quote);
+  return `"${escapeQuotes(text, "\\")}"`;
 }
 
 export function formatArray(array: SqlArray, formatElement: (datum: Datum) => string): string {
@@ -284,7 +279,7 @@ export function parseVector(
 const recordFieldNeedsQuotes = /[ \t-\r(),"\\]/;
 
 export function quoteRecordField(text: string): string {
-  return text !== "" && !recordFieldNeedsQuotes.test(text) ? text : `"${escaped(text, '""')}"`;
+  return text !== "" && !recordFieldNeedsQuotes.test(text) ? text : `"${escapeQuotes(text, '"')}"`;
 }
 
 /** `(1,"a b",)`: an empty place is NULL. */

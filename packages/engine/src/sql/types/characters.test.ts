@@ -3,6 +3,7 @@ import { expect, test } from "vitest";
 import { sampledCount } from "#testing/sampled.ts";
 import {
   characterCount,
+  escapeQuotes,
   replaceParts,
   reverseCharacters,
   sliceCharacters,
@@ -39,6 +40,18 @@ test("texts are worked on by character, as if they were lists of them", () => {
       expect(replaceParts(source, part, to)).toBe(source.split(part).join(to));
     }),
     { numRuns: sampledCount(200) },
+  );
+});
+
+test("quotes and backslashes are escaped, also where every character is one", () => {
+  const part = fc.string({ unit: fc.constantFrom('"', "\\", "a", "😀"), maxLength: 6 });
+  fc.assert(
+    fc.property(part, fc.constantFrom(1, 1, 40_000), (one, times) => {
+      const source = one.repeat(times);
+      expect(escapeQuotes(source, "\\")).toBe(source.replaceAll(/["\\]/g, "\\$&"));
+      expect(escapeQuotes(source, '"')).toBe(source.replaceAll(/["\\]/g, "$&$&"));
+    }),
+    { numRuns: sampledCount(100) },
   );
 });
 

@@ -1,3 +1,4 @@
+import { detachedText } from "#base/detached-text.ts";
 import { SqlError } from "#base/errors.ts";
 import { findPart } from "./find-part.ts";
 
@@ -10,6 +11,10 @@ const surrogate = /[\ud800-\udfff]/;
 
 /** Code units that are worked on in one piece. */
 const pieceLength = 2 ** 15;
+
+/** A changed piece is put together here. Each of its code units may become two. */
+const units = new Uint16Array(2 * (pieceLength + 1));
+const unitBytes = Buffer.from(units.buffer);
 
 /** More than a client can send, or a row hold: functions work on a text in one go, while everybody else waits. */
 const textLengthMax = 2 ** 26;
@@ -45,28 +50,80 @@ export function sliceCharacters(text: string, start: number, end = Infinity): st
   return text.slice(from, skipCharacters(text, from, end - start));
 }
 
+/** In place of a code point: the character goes. */
+const dropped = -1;
+
+/** All rows of a statement mostly have the same lists. */
+let lastTranslation = { from: "", to: "", targets: new Map<number, number>() };
+const keptListLengthMax = 256;
+
+function targetsOf(from: string, to: string): ReadonlyMap<number, number> {
+  if (from === lastTranslation.from && to === lastTranslation.to) return lastTranslation.targets;
+  const targets = new Map<number, number>();
+  const others = to[Symbol.iterator]();
+  for (const char of from) {
+    const code = char.codePointAt(0) ?? 0;
+    const target = others.next().value?.codePointAt(0) ?? dropped;
+    if (!targets.has(code)) targets.set(code, target);
+  }
+  if (from.length + to.length <= keptListLengthMax)
+    lastTranslation = { from: detachedText(from), to: detachedText(to), targets };
+  return targets;
+}
+
 /** Each character of `from` becomes the one at its place in `to`, or goes when there is none. */
 export function translateCharacters(text: string, from: string, to: string): string {
-  const targets = Array.from(to);
-  const map = new Map<string, string>();
-  for (const [index, char] of Array.from(from).entries()) {
-    if (!map.has(char)) map.set(char, targets[index] ?? "");
-  }
-  return pieces(text, (piece) => {
-    let out = "";
-    for (const char of piece) out += map.get(char) ?? char;
-    return out;
+  const targets = targetsOf(from, to);
+  return pieces(text, (start, end) => {
+    let count = 0;
+    for (let at = start; at < end; at++) {
+      const code = text.codePointAt(at) ?? 0;
+      if (code > 0xffff) at++;
+      const target = targets.get(code) ?? code;
+      if (target > 0xffff) {
+        units[count++] = 0xd7c0 + (target >> 10);
+        units[count++] = 0xdc00 + (target & 0x3ff);
+      } else if (target !== dropped) units[count++] = target;
+    }
+    return count;
   }).join("");
 }
 
 export function reverseCharacters(text: string): string {
-  return pieces(text, (piece) => {
-    let out = "";
-    for (const char of piece) out = char + out;
-    return out;
+  return pieces(text, (start, end) => {
+    let count = 0;
+    for (let at = end - 1; at >= start; at--) {
+      const unit = text.charCodeAt(at);
+      if (at > start && isSecondHalf(text, at)) units[count++] = text.charCodeAt(--at);
+      units[count++] = unit;
+    }
+    return count;
   })
     .reverse()
     .join("");
+}
+
+const [doubleQuote, backslash] = [0x22, 0x5c];
+
+/**
+ * Doubles the backslashes, and puts `escape` before each double quote. 54000 when that gets too long: each row or array around a value
+ * doubles its quotes.
+ */
+export function escapeQuotes(text: string, escape: "\\" | '"'): string {
+  if (!text.includes('"') && !text.includes("\\")) return text;
+  const beforeQuote = escape.charCodeAt(0);
+  let length = text.length;
+  return pieces(text, (start, end) => {
+    let count = 0;
+    for (let at = start; at < end; at++) {
+      const unit = text.charCodeAt(at);
+      if (unit === doubleQuote) units[count++] = beforeQuote;
+      else if (unit === backslash) units[count++] = backslash;
+      units[count++] = unit;
+    }
+    checkTextLength((length += count - (end - start)));
+    return count;
+  }).join("");
 }
 
 /** Every `part`, which is not empty, becomes `other`. 54000 when that gets too long. */
@@ -79,7 +136,8 @@ export function replaceParts(text: string, part: string, other: string): string 
     length += other.length - part.length;
     checkTextLength(length);
     if (out.length >= pieceLength) {
-      done.push(inOnePart(out));
+      // What was put together from many parts is kept as all of them, each with its own size, until it is copied.
+      done.push(detachedText(out));
       out = "";
     }
   }
@@ -122,18 +180,14 @@ function skipCharacters(text: string, at: number, count: number): number {
   return end;
 }
 
-function pieces(text: string, change: (piece: string) => string): string[] {
+/** `change` puts what becomes of a piece into `units`, and returns their number. */
+function pieces(text: string, change: (start: number, end: number) => number): string[] {
   const changed: string[] = [];
   for (let at = 0; at < text.length;) {
     let end = Math.min(at + pieceLength, text.length);
-    if (isSecondHalf(text, end)) end++;
-    changed.push(inOnePart(change(text.slice(at, end))));
+    if (end < text.length && isSecondHalf(text, end)) end++;
+    changed.push(unitBytes.toString("utf16le", 0, 2 * change(at, end)));
     at = end;
   }
   return changed;
-}
-
-/** What was put together from many parts is kept as all of them, each with its own size, until it is copied. */
-function inOnePart(text: string): string {
-  return Buffer.from(text).toString();
 }

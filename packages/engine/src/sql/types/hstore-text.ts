@@ -1,6 +1,6 @@
 import { SqlError } from "#base/errors.ts";
 import { stepLength, type Steps } from "#base/steps.ts";
-import { escaped } from "./array-text.ts";
+import { escapeQuotes } from "./characters.ts";
 
 export type Pair = readonly [key: string, value: string | null];
 
@@ -85,7 +85,7 @@ export function* parsePairs(text: string): Steps<readonly Pair[]> {
 }
 
 function quoted(word: string | null): string {
-  return word === null ? "NULL" : `"${escaped(word, '\\"')}"`;
+  return word === null ? "NULL" : `"${escapeQuotes(word, "\\")}"`;
 }
 
 export function formatPairs(pairs: Iterable<Pair>): string {

@@ -1,7 +1,7 @@
 import type { Steps } from "#base/steps.ts";
-import { boundsText, escaped, quoteArrayItem, quoteRecordField } from "./array-text.ts";
+import { boundsText, quoteArrayItem, quoteRecordField } from "./array-text.ts";
 import { oids } from "./builtin-types.ts";
-import { checkJoinedLength } from "./characters.ts";
+import { checkJoinedLength, escapeQuotes } from "./characters.ts";
 import type { Datum, Jsonb, JsonValue } from "./datum.ts";
 import type { InputContext } from "./format-settings.ts";
 import type { ScalarFunction } from "./function.ts";
@@ -63,7 +63,7 @@ function asText(context: InputContext): Conversion<string> {
       if (!/[,"]/.test(text)) return (place === "item" ? quoteArrayItem : quoteRecordField)(text);
       let quoted = "";
       yield* eachPiece(text, (piece) => {
-        quoted += escaped(String(piece), place === "item" ? '\\"' : '""');
+        quoted += escapeQuotes(String(piece), place === "item" ? "\\" : '"');
         checkJoinedLength(quoted.length);
       });
       return `"${quoted}"`;

@@ -1,4 +1,5 @@
 import type { ByteReader } from "#base/byte-reader.ts";
+import { textOfUtf8 } from "#base/utf8-text.ts";
 import { isKeyBehind, jsonTags, readJson } from "./json-bytes.ts";
 import { formatJson, quoteJsonString } from "./json-text.ts";
 
@@ -14,7 +15,7 @@ export function formatStoredJson(reader: ByteReader): string | undefined {
   if (reader.remaining > formattedBytesMax) output = Buffer.allocUnsafeSlow(3 * reader.remaining);
   try {
     const end = putValue(reader, 0);
-    return end < output.length ? output.toString("utf8", 0, end) : undefined;
+    return end < output.length ? textOfUtf8(output, 0, end) : undefined;
   } finally {
     output = shortOutput;
   }

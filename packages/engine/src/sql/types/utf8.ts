@@ -1,6 +1,7 @@
 // oxlint-disable-next-line no-restricted-imports -- a pure function of its bytes, which costs a tenth of reading them here
 import { isAscii } from "node:buffer";
 import { SqlError } from "#base/errors.ts";
+import { textOfUtf8 } from "#base/utf8-text.ts";
 
 const strict = new TextDecoder("utf-8", { fatal: true, ignoreBOM: true });
 
@@ -45,7 +46,7 @@ export function readUtf8(bytes: Uint8Array): { readonly text: string; readonly b
     const text = buffer.toString("latin1");
     if (!text.includes("\0")) return { text };
   }
-  const text = buffer.toString("utf8");
+  const text = textOfUtf8(buffer, 0, buffer.length);
   // U+FFFD stands for bad bytes, or for itself.
   if (!/[\0\ufffd]/.test(text)) return { text };
   const badAt = findInvalidUtf8(bytes);

@@ -1,5 +1,6 @@
 import { ByteReader } from "#base/byte-reader.ts";
 import { bigintOf } from "#base/int64.ts";
+import { textOfUtf8 } from "#base/utf8-text.ts";
 import type { BlockColumn } from "#kv/api.ts";
 import type { Datum } from "#sql/types/datum.ts";
 import { finiteNumeric, truncateToScale } from "#sql/types/numeric.ts";
@@ -265,7 +266,7 @@ export class TextBuilder implements ColumnBuilder {
       return;
     }
     const buffer = Buffer.isBuffer(bytes) ? bytes : Buffer.from(bytes.buffer, bytes.byteOffset);
-    this.datum(buffer.toString("utf8", start, end));
+    this.datum(textOfUtf8(buffer, start, end));
   }
 
   finish(): BuiltColumn {

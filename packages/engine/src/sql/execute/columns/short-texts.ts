@@ -1,3 +1,4 @@
+import { textOfUtf8 } from "#base/utf8-text.ts";
 // oxlint-disable typescript/no-non-null-assertion -- every index is in bounds, and these loops see each row of a table
 
 /** Longer texts are decoded, hashed and compared faster outside of JavaScript. */
@@ -64,7 +65,7 @@ export class ShortTexts {
       const start = starts[number]!;
       const end = starts[number + 1]!;
       const isCopied = all !== undefined && end - start <= copiedLengthMax;
-      texts.push(isCopied ? all.slice(start, end) : bytes.toString("utf8", start, end));
+      texts.push(isCopied ? all.slice(start, end) : textOfUtf8(bytes, start, end));
     }
     return texts;
   }
