@@ -34,6 +34,7 @@ import { ComputedColumns } from "./computed-columns.ts";
 import { mayDouble, withCheckedParts } from "./doubling-values.ts";
 import { forgetting, withoutSteps, type Evaluator } from "./frame.ts";
 import { compileJoin } from "./join/compile-join.ts";
+import { allKeyColumns, keyColumnsOfAggregate, mayBeLongKey, withLongKeys } from "./long-keys.ts";
 import { LongValuesOperator } from "./long-values-operator.ts";
 import { InsertOperator } from "./insert-operator.ts";
 import { LockRowsOperator } from "./lock-rows-operator.ts";
@@ -361,7 +362,10 @@ export class PlanCompiler implements ExpressionCompiler {
         );
       case "distinct": {
         const input = this.wholeInput(plan.input);
-        if (plan.on === undefined) return new DistinctOperator(input, new RowKey(typesOf(plan)));
+        if (plan.on === undefined) {
+          const types = typesOf(plan);
+          return new DistinctOperator(withLongKeys(input, allKeyColumns(types)), new RowKey(types));
+        }
         const onTypes = plan.on.map((expression) => expression.result.type.oid);
         return new DistinctOnOperator(input, this.maker(plan.on), rowHasher(onTypes));
       }
@@ -483,7 +487,7 @@ export class PlanCompiler implements ExpressionCompiler {
   /** Where the rows are those of a table, or of one span of it, they need not be made. */
   #columnAggregate(plan: AggregatePlan): Operator | undefined {
     const { input } = plan;
-    if (input.kind !== "scan") return undefined;
+    if (input.kind !== "scan" || keyColumnsOfAggregate(plan).some(mayBeLongKey)) return undefined;
     const reading = { isUnchecked: this.#uncheckedScans.has(input) };
     const scan =
       ColumnScan.of(input, this.expression, reading) ??
@@ -492,7 +496,7 @@ export class PlanCompiler implements ExpressionCompiler {
   }
 
   #rowAggregate(plan: AggregatePlan): Operator {
-    const input = this.drainedInput(plan.input);
+    const input = withLongKeys(this.drainedInput(plan.input), keyColumnsOfAggregate(plan));
     const lifted = liftSubqueries(plan);
     if (lifted === undefined) return new AggregateOperator(plan, input, this.expression);
     const projection = new ProjectOperator(input, lifted.columns, this.expression);

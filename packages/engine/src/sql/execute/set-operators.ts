@@ -6,6 +6,7 @@ import { asBatches } from "./columns/block.ts";
 import { distinctRows } from "./distinct-rows.ts";
 import type { Frame } from "./frame.ts";
 import { KeptBytes } from "./kept-bytes.ts";
+import { allKeyColumns, withLongKeys } from "./long-keys.ts";
 import { batchRowsMax, keyed } from "./operator.ts";
 import type { Batch, Operator, RowMaker } from "./operator.ts";
 import type { RowHash } from "./row-hash.ts";
@@ -75,10 +76,11 @@ export class SetOperator implements Operator {
 
   constructor(plan: SetOperationPlan, left: Operator, right: Operator) {
     this.#plan = plan;
-    this.#left = left;
-    this.#right = right;
     const comparesRows = plan.operation !== "union" || !plan.all;
-    this.#key = new RowKey(comparesRows ? plan.columns.map(({ type }) => type.oid) : []);
+    const typeOids = comparesRows ? plan.columns.map(({ type }) => type.oid) : [];
+    this.#left = withLongKeys(left, allKeyColumns(typeOids));
+    this.#right = withLongKeys(right, allKeyColumns(typeOids));
+    this.#key = new RowKey(typeOids);
   }
 
   run(frame: Frame): AsyncIterable<Batch> {

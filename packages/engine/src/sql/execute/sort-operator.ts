@@ -1,5 +1,6 @@
 import type { Row } from "#sql/types/datum.ts";
 import type { Frame } from "./frame.ts";
+import { withLongKeys } from "./long-keys.ts";
 import { rowBytes } from "./memory-account.ts";
 import { evaluateOne } from "./operator.ts";
 import type { Batch, Compiled, Operator, ShortRun } from "./operator.ts";
@@ -31,7 +32,8 @@ export class SortOperator implements Operator {
   readonly #presorted: SlotOrder | undefined;
 
   constructor(input: Operator, { keys, presortedCount = 0, limit, width }: Sorting) {
-    this.#input = input;
+    const columns = keys.map(({ slot, typeOid }) => ({ slot, typeOid, use: "order" as const }));
+    this.#input = withLongKeys(input, columns);
     this.#width = width;
     this.#limit = limit;
     this.#order = slotOrder(keys);

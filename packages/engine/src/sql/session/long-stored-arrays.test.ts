@@ -77,6 +77,21 @@ test.each([
   ["UPDATE t SET list = list || 0 RETURNING cardinality(list)", `${count + 1}`],
   ["CREATE INDEX ON other USING gin (list); INSERT INTO other TABLE t RETURNING id", "1"],
   ["CREATE INDEX ON t USING gin (list); SELECT 1", "1"],
+  ["SELECT count(*) FROM t GROUP BY list", "1"],
+  ["SELECT count(*) FROM (TABLE t UNION ALL TABLE t) u GROUP BY list", "2"],
+  [
+    "SELECT count(DISTINCT list), cardinality(max(list)) FROM (TABLE t UNION ALL TABLE t) u",
+    `1,${count}`,
+  ],
+  ["SELECT count(*) FROM (SELECT DISTINCT list FROM (TABLE t UNION ALL TABLE t) u) d", "1"],
+  ["SELECT count(*) FROM (TABLE t INTERSECT TABLE t) u", "1"],
+  ["SELECT id FROM (TABLE t UNION ALL TABLE t) u ORDER BY list", "1,1"],
+  ["SELECT rank() OVER (ORDER BY list) FROM (TABLE t UNION ALL TABLE t) u", "1,1"],
+  ["SELECT a.id, b.id FROM t a FULL JOIN t b USING (list)", "1,1"],
+  [
+    "SELECT count(*) FROM (SELECT list FROM t UNION SELECT list[:] FROM t UNION SELECT list[2:] FROM t) u",
+    "2",
+  ],
   ["ALTER TABLE t ALTER list TYPE bigint[]; SELECT list[3] FROM t", "3"],
 ])("it is decoded in steps for %s", async (text, outcome) => {
   const counts = watchDecoding();

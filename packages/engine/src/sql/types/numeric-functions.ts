@@ -42,7 +42,11 @@ function clampScale(scale: number): number {
 
 export function sqrtBigint(value: bigint): bigint {
   if (value < 2n) return value;
-  let estimate = 1n << BigInt((value.toString(2).length + 1) >> 1);
+  // Newton's method has to begin above the root. That of a double has 40 bits right at least.
+  const rough = Math.sqrt(Number(value));
+  let estimate = Number.isFinite(rough)
+    ? BigInt(Math.ceil(rough * (1 + 2 ** -40)))
+    : 1n << BigInt((value.toString(2).length + 1) >> 1);
   for (;;) {
     const next = (estimate + value / estimate) >> 1n;
     if (next >= estimate) return estimate;

@@ -146,6 +146,8 @@ export interface TypeOrder<T extends Datum> {
 export interface TypeHash<T extends Datum> {
   /** Something a Map can hold that is the same for two values exactly when they are equal. */
   key(datum: T): string | number | bigint | boolean;
+  /** For a long value: afterwards `key` has it at once. */
+  keepKey?(datum: T): Steps<void>;
 }
 
 export interface KeyForm<T extends Datum> {

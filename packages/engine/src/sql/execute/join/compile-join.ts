@@ -8,6 +8,7 @@ import {
   type Compile,
 } from "#sql/execute/columns/compute/compile-columns.ts";
 import type { PlanCompiler } from "#sql/execute/compile-plan.ts";
+import { keyColumnsOf, withLongKeys } from "#sql/execute/long-keys.ts";
 import { MeasuredOperator } from "#sql/execute/measure.ts";
 import type { Operator, RowMaker } from "#sql/execute/operator.ts";
 import { RowKey } from "#sql/execute/row-table.ts";
@@ -55,14 +56,18 @@ export function compileJoin(plan: JoinPlan, compiler: PlanCompiler): Operator {
   if (plan.isLateral) return new LateralJoinOperator(parts, goesInWaves);
   if (plan.algorithm === "nestedLoop") return new NestedLoopOperator(parts);
   const key = new RowKey(plan.keys.map((one) => one.left.result.type.oid));
-  return new HashJoinOperator(parts, {
-    left: compiler.maker(plan.keys.map((one) => one.left)),
-    right: compiler.maker(plan.keys.map((one) => one.right)),
+  const leftKeys = plan.keys.map((one) => one.left);
+  const rightKeys = plan.keys.map((one) => one.right);
+  const hashed: JoinParts = {
+    ...parts,
+    left: withLongKeys(left, keyColumnsOf(leftKeys, "hash")),
+    right: withLongKeys(right, keyColumnsOf(rightKeys, "hash")),
+  };
+  return new HashJoinOperator(hashed, {
+    left: compiler.maker(leftKeys),
+    right: compiler.maker(rightKeys),
     key,
-    rightBlockKeys: compileBlockMaker(
-      plan.keys.map((one) => one.right),
-      compiler.expression,
-    ),
+    rightBlockKeys: compileBlockMaker(rightKeys, compiler.expression),
     overBlocks: blockJoin(plan, key, compiler.expression),
     keepsOrder: plan.keepsOrder === true,
   });

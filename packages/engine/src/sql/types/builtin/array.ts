@@ -1,6 +1,6 @@
 import { ByteWriter } from "#base/byte-writer.ts";
 import { SqlError } from "#base/errors.ts";
-import { allSteps, type Steps } from "#base/steps.ts";
+import { allSteps, stepLength, type Steps } from "#base/steps.ts";
 import { checkDimensions, formatArray, parseArray } from "#sql/types/array-text.ts";
 import type { BinaryReader } from "#sql/types/binary-reader.ts";
 import { SqlArray } from "#sql/types/datum.ts";
@@ -18,7 +18,7 @@ import type {
 } from "#sql/types/sql-type.ts";
 import { arrayCodec, itemsInSteps } from "#sql/types/stored-array.ts";
 import { writeBinary } from "#sql/types/type-parts.ts";
-import { compareLists, listKey, readField } from "./list-forms.ts";
+import { compareLists, keyIn, readField, writeKeyParts } from "./list-forms.ts";
 import { plainArray } from "./plain-array.ts";
 
 /** Items first, then number of dimensions, then their bounds. */
@@ -50,18 +50,29 @@ const keptKeyItemsMin = 256;
 export function arrayHash(element: TypeHash<Datum>): TypeHash<SqlArray> {
   const hashAt = (): TypeHash<Datum> => element;
   const keptKeys = new WeakMap<SqlArray, string>();
+  const begin = ({ dimensions, itemCount }: SqlArray): ByteWriter => {
+    const writer = new ByteWriter(64 + 9 * itemCount).varint(dimensions.length);
+    for (const { length, lowerBound } of dimensions) writer.varint(length).signedVarint(lowerBound);
+    return writer;
+  };
   return {
     key: (array) => {
-      const { dimensions, items } = array;
-      const isKept = items.length >= keptKeyItemsMin;
+      const isKept = array.itemCount >= keptKeyItemsMin;
       const known = isKept ? keptKeys.get(array) : undefined;
       if (known !== undefined) return known;
-      const writer = new ByteWriter(64 + 9 * items.length).varint(dimensions.length);
-      for (const { length, lowerBound } of dimensions)
-        writer.varint(length).signedVarint(lowerBound);
-      const key = listKey(items, hashAt, writer);
+      const key = keyIn(writeKeyParts(begin(array), array.items, hashAt));
       if (isKept) keptKeys.set(array, key);
       return key;
+    },
+    *keepKey(array) {
+      if (keptKeys.has(array)) return;
+      const items = yield* itemsInSteps(array);
+      const writer = begin(array);
+      for (let at = 0; at < items.length; at += stepLength) {
+        writeKeyParts(writer, items.slice(at, at + stepLength), hashAt);
+        yield;
+      }
+      keptKeys.set(array, keyIn(writer));
     },
   };
 }

@@ -33,12 +33,24 @@ export function compareLists(
 
 const partTags = { null: 0, string: 1, number: 2, bigint: 3, boolean: 4, nan: 5 } as const;
 
-/** Adds the items to a key, which has a character for each byte. Each says its kind and has an end, so no two lists share a key. */
+/** It has a character for each byte. */
 export function listKey(
   items: readonly Datum[],
   hashAt: (index: number) => TypeHash<Datum>,
-  writer = new ByteWriter(),
 ): string {
+  return keyIn(writeKeyParts(new ByteWriter(), items, hashAt));
+}
+
+export function keyIn(writer: ByteWriter): string {
+  return new ByteReader(writer.view()).latin1(writer.length);
+}
+
+/** Each item says its kind and has an end, so no two lists share a key. */
+export function writeKeyParts(
+  writer: ByteWriter,
+  items: readonly Datum[],
+  hashAt: (index: number) => TypeHash<Datum>,
+): ByteWriter {
   for (let index = 0; index < items.length; index++) {
     const item = items[index] ?? null;
     const part = item === null ? null : hashAt(index).key(item);
@@ -49,7 +61,7 @@ export function listKey(
     else if (Number.isNaN(part)) writer.u8(partTags.nan);
     else writer.u8(partTags.number).f64(part === 0 ? 0 : part);
   }
-  return new ByteReader(writer.view()).latin1(writer.length);
+  return writer;
 }
 
 function writeBigintPart(writer: ByteWriter, part: bigint): void {
