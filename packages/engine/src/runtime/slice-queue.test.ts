@@ -59,6 +59,20 @@ test.each([
   expect(played.longShare).toBeCloseTo(share, 1);
 });
 
+test("a request that came during an overlong step is answered before the next, though that takes several turns", async () => {
+  const due: (() => void)[] = [];
+  const queue = new SliceQueue({ monotonicMs: () => 0, soon: (run) => due.push(run) });
+  const turnsAfter = async (heldMs: number): Promise<number> => {
+    const slice = queue.nextSlice(heldMs);
+    let turns = 0;
+    for (; due.length > 0; turns++) due.shift()?.();
+    await slice;
+    return turns;
+  };
+  expect(await turnsAfter(2)).toBe(1);
+  expect(await turnsAfter(40)).toBeGreaterThan(3);
+});
+
 test("one very long slice does not stop long work for as long", async () => {
   const { longMs } = await play({ longCount: 2, stepMs: 600, requestsMs: 0.05, everyTurns: 1 });
   expect(longMs).toEqual([600, 600]);

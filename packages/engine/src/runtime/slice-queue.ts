@@ -5,6 +5,8 @@ const sliceMs = { min: 0.2, max: 2 } as const;
 const turnSharePerWaiter = 0.25;
 /** A client that has its answer needs a moment to send the next request. An empty turn takes a few microseconds. */
 const quietTurnsMax = 24;
+/** A step that cannot be divided has taken so long. Who has waited for it is not to wait for the next one, too. */
+export const overlongSliceMs = 10;
 const sharingMs = 30;
 /** On a quiet node, a long wait looks like a long slice. */
 const owedMsMax = 50;
@@ -52,6 +54,8 @@ export class SliceQueue implements LoopShare {
       this.#owedUntilMs,
       this.#turnStartMs + Math.min(heldMs, owedMsMax),
     );
+    // The requests that came meanwhile have not even been read, so nothing has counted them.
+    if (heldMs >= overlongSliceMs) this.#quietTurnsLeft = quietTurnsMax;
     if (!this.#isTurning) this.#clock.soon(this.#turn);
     this.#isTurning = true;
     return new Promise((resolve) => this.#waiting.push(resolve));

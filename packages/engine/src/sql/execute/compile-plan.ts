@@ -1,16 +1,8 @@
 import { assert, unreachable } from "#base/assert.ts";
-import { isSqlError } from "#base/errors.ts";
 import { once } from "#base/once.ts";
-import type { Steps } from "#base/steps.ts";
-import { partsOf } from "#sql/bind/expression-parts.ts";
 import type { Expression, SortKey, Subquery } from "#sql/bind/expression.ts";
-import {
-  callsVolatile,
-  childrenOf,
-  isOfRowAlone,
-  someExpression,
-} from "#sql/bind/expression-walk.ts";
-import { changesData, inputsOf, mapOwnExpressions } from "#sql/bind/plan-walk.ts";
+import { callsVolatile, isOfRowAlone, someExpression } from "#sql/bind/expression-walk.ts";
+import { changesData } from "#sql/bind/plan-walk.ts";
 import type {
   AggregatePlan,
   InsertPlan,
@@ -74,71 +66,10 @@ export function compilePlan(plan: QueryPlan, parts?: CompiledParts): Operator {
 
 /** What can be compiled by itself, since nothing around it has a say in how. */
 export interface CompiledParts {
-  /** Of subqueries and WITH queries. */
+  /** Of subqueries, WITH queries and the branches of a long UNION. */
   readonly operators: Map<QueryPlan, Operator>;
   /** Of the parts of large expressions. */
   readonly evaluators: Map<Expression, Evaluator>;
-}
-
-/** Does most of the work of `compilePlan` beforehand for a statement that has thousands of parts, one in each step. */
-export function* compileParts(plan: QueryPlan): Steps<CompiledParts> {
-  const parts: CompiledParts = { operators: new Map(), evaluators: new Map() };
-  try {
-    yield* compileInner(plan, parts);
-  } catch (error) {
-    // A constant that cannot be computed matters when the query runs, and only if it is the first.
-    if (!isSqlError(error)) throw error;
-  }
-  return parts;
-}
-
-function* compileInner(plan: QueryPlan, parts: CompiledParts): Steps<void> {
-  const inner: QueryPlan[] = [];
-  const expressions: Expression[] = [];
-  const noteSubquery = (one: Expression): boolean => {
-    if (one.kind === "subquery") inner.push(one.plan);
-    return false;
-  };
-  const ahead = [plan];
-  for (let next = ahead.pop(); next !== undefined; next = ahead.pop()) {
-    mapOwnExpressions(next, (expression) => (expressions.push(expression), expression));
-    if (next.kind === "with") for (const cte of next.ctes) inner.push(cte.plan);
-    ahead.push(...(next.kind === "with" ? [next.body] : inputsOf(next)));
-  }
-  for (const expression of expressions) {
-    // An operator may compile it in several ways, and a long CASE or list is much work even when its parts are done.
-    const large = partsOf(expression, true);
-    if (large.length > 0) yield;
-    someExpression(expression, noteSubquery);
-    for (const part of large) {
-      compileAhead(part, parts.evaluators);
-      yield;
-    }
-  }
-  for (const part of inner) {
-    if (parts.operators.has(part)) continue;
-    yield* compileInner(part, parts);
-    parts.operators.set(part, compilePlan(part, parts));
-    yield;
-  }
-}
-
-/** Leaves the part alone if it needs something of the expression around it, or has to tell it something. */
-function compileAhead(part: Expression, compiled: Map<Expression, Evaluator>): void {
-  const isBound = (one: Expression): boolean =>
-    !compiled.has(one) && (one.kind === "caseOperand" || childrenOf(one).some(isBound));
-  if (isBound(part)) return;
-  let isAlone = true;
-  const tell = (): false => (isAlone = false);
-  const subquery = (): Evaluator => (tell(), () => null);
-  const compiler = {
-    compiled,
-    subquery,
-    noteSuspension: tell,
-    keepsVolatile: tell,
-  };
-  const evaluator = compileExpression(part, compiler);
-  if (isAlone) compiled.set(part, evaluator);
 }
 
 /** An insert whose rows do not come from its plan, as for COPY. */
@@ -288,6 +219,10 @@ export class PlanCompiler implements ExpressionCompiler {
     return operator;
   }
 
+  #branch(plan: QueryPlan): Operator {
+    return this.#parts?.operators.get(plan) ?? this.operator(plan);
+  }
+
   #optional(expression: Expression | undefined): Compiled | undefined {
     return expression === undefined ? undefined : this.expression(expression);
   }
@@ -370,7 +305,7 @@ export class PlanCompiler implements ExpressionCompiler {
         return new DistinctOnOperator(input, this.maker(plan.on), rowHasher(onTypes));
       }
       case "setOperation":
-        return new SetOperator(plan, this.operator(plan.left), this.operator(plan.right));
+        return new SetOperator(plan, this.#branch(plan.left), this.#branch(plan.right));
       case "with":
         return this.#with(plan);
       case "cteScan":

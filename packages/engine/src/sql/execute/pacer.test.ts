@@ -49,6 +49,24 @@ test("a statement shares the loop while others are answered, and owes them nothi
   expect(await heldMsAfter(3)).toBeUndefined();
 });
 
+test("after a wait and an overlong step, others get the turns for an answer", async () => {
+  const runtime = simRuntime(1);
+  const { clock, loop } = runtime;
+  const { signal } = new AbortController();
+  const pacer = new Pacer(runtime, () => signal, place);
+  const yielded = vi.spyOn(clock, "yield");
+  const turnsAfter = async (sliceMs: number) => {
+    loop.noteOverlap(false);
+    await clock.time.runFor(sliceMs);
+    loop.countAnswer();
+    yielded.mockClear();
+    await clock.run(Promise.resolve(pacer.pace()));
+    return yielded.mock.calls.length;
+  };
+  expect(await turnsAfter(3)).toBe(1);
+  expect(await turnsAfter(40)).toBe(3);
+});
+
 test("the node hears of a statement beside answers only once it is long", async () => {
   const onLongOverlap = vi.fn<() => void>();
   const simulated = simRuntime(1);

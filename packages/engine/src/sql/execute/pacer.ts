@@ -2,6 +2,7 @@ import type { Eventual } from "#base/and-then.ts";
 import type { Errand, Steps } from "#base/steps.ts";
 import type { GiveWay } from "#kv/api.ts";
 import type { Clock, LoopShare, Runtime } from "#runtime/ports.ts";
+import { overlongSliceMs } from "#runtime/slice-queue.ts";
 import { batchRowsMax } from "./operator.ts";
 import { lookTicksMax, lookTicksMin, ticksOfSize } from "./ticks.ts";
 
@@ -13,6 +14,8 @@ const politeSliceMs = 0.5;
 const politeBatchRows = 128;
 /** An answer to others takes several turns: those who waited longer than a slice get more than one, up to this many. */
 const turnsMax = 16;
+/** To read a request, to run it and to send its answer. */
+const answerTurns = 3;
 /** After this time a statement counts as long, and its client does not expect an immediate answer. */
 const longMs = 50;
 /** A statement that gives way rests for so many times its work. A slice may have waited for the client, so there is a limit. */
@@ -176,13 +179,16 @@ export class Pacer {
   }
 
   async #letOthersRun(workedMs: number): Promise<void> {
+    let turns = Math.min(turnsMax, Math.floor(workedMs / sliceMs));
     if (this.#isShared) {
-      // If others were answered during the slice, the statement has waited, and is not to queue behind those that work.
-      if (this.#loop.answerCount !== this.#answerCount) return this.#clock.yield();
-      this.#sliceMs = await this.#loop.nextSlice(workedMs);
-      return;
+      if (this.#loop.answerCount === this.#answerCount) {
+        this.#sliceMs = await this.#loop.nextSlice(workedMs);
+        return;
+      }
+      // Others were answered during the slice, so the statement has waited, and is not to queue behind those that work.
+      // It may have held the loop for long after that, though.
+      turns = workedMs < overlongSliceMs ? 1 : answerTurns;
     }
-    const turns = Math.min(turnsMax, Math.floor(workedMs / sliceMs));
     await this.#clock.yield();
     for (let turn = 1; turn < turns; turn++) await this.#clock.yield();
   }

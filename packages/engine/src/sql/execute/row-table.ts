@@ -37,9 +37,19 @@ export function mix(bits: number): number {
 /** zlib goes through a longer text ten times as fast as a loop, which makes up for the way there. */
 const loopLengthMax = 256;
 
+/** zlib is given a copy in UTF-8. The memory for one of megabytes takes longer to get than to go through. */
+const copiedLengthMax = 65_536;
+
+function hashOfLongText(text: string): number {
+  let hash = 0;
+  for (let at = 0; at < text.length; at += copiedLengthMax)
+    hash = crc32(text.slice(at, at + copiedLengthMax), hash);
+  return hash | 0;
+}
+
 function hashOfKey(key: ReturnType<HashKey>): number {
   if (typeof key === "string") {
-    if (key.length > loopLengthMax) return crc32(key) | 0;
+    if (key.length > loopLengthMax) return hashOfLongText(key);
     let hash = key.length;
     for (let at = 0; at < key.length; at++)
       hash = Math.imul(hash ^ key.charCodeAt(at), 0x0100_0193);

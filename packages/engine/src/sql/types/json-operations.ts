@@ -57,7 +57,7 @@ function equalScalars(left: JsonValue, right: JsonValue): boolean {
 const searchesMax = 16;
 
 /** Of patience, to try whether an item contains a value. */
-const itemSteps = 10;
+const itemSteps = 25;
 
 /** For a value, the items that may contain it: those that have the rarest of its scalars somewhere. */
 function itemsByScalar(items: readonly JsonValue[]): (wanted: JsonValue) => readonly JsonValue[] {
