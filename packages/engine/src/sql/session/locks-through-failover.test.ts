@@ -181,6 +181,11 @@ async function drawNumbersUnderFaults(seed: number, lock: string) {
   const hire = (nodeId: number): void => void work(nodeId).catch(() => undefined);
   for (const nodeId of [1, 2, 3]) hire(nodeId);
   for (let round = 0; round < 6; round++) {
+    // Any two clocks stay within the 250 ms that are allowed.
+    for (const node of [1, 2, 3].map((nodeId) => cluster.node(nodeId))) {
+      node.clockOffsetMs = random.pick([-100, 0, 100]);
+      node.running.runtime.clock.setOffsetMs(node.clockOffsetMs);
+    }
     await time.runFor(500 + random.integer(4_000));
     const victim = random.pick([cluster.leaseholder(1) ?? 1, 1 + random.integer(3)]);
     const others = [1, 2, 3].filter((id) => id !== victim);
