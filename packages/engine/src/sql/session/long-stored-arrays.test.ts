@@ -100,6 +100,19 @@ test.each([
   expect(counts.inSteps).toBeGreaterThan(0);
 });
 
+test("a long literal of a composite type is read as a short one is, wherever its steps end", async () => {
+  await runText(
+    session,
+    "CREATE TYPE holder AS (note text, list text[], nothing int, inside pair)",
+  );
+  for (const length of [65_530, 65_531, 65_532, 65_533, 65_534]) {
+    const row = `(repeat('x', ${length}) || '"\\,)', array_fill('a "b"'::text, '{9000}'), NULL, (1, repeat('"', 40000)))::holder`;
+    const text = await outcomeOf(`SELECT ${row}`);
+    expect(await outcomeOf(`SELECT $q$${text}$q$::holder::text = ${row}::text`)).toBe("t");
+    expect(await outcomeOf(`SELECT $q$${text.slice(0, -3)}$q$::holder`)).toBe("22P02");
+  }
+});
+
 test.each([
   ["text[]", "'item ' || g"],
   ["numeric[]", "g / 7.0"],

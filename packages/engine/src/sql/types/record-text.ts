@@ -1,39 +1,59 @@
+import { detachedText } from "#base/detached-text.ts";
 import { SqlError } from "#base/errors.ts";
 import type { Datum } from "./datum.ts";
 
-/**
- * Reads the text form of a row: `(1,"a b",)`, where an empty place is null. `parse` gets each part without its quotes, as
- * soon as it is there: of two errors, the first in the text counts. A text that is kept may be shorter than its type is
- * by now.
- */
+const [quote, closing, comma, backslash] = [0x22, 0x29, 0x2c, 0x5c];
+
+/** So much of a field is read in one go. */
+const stepCharacters = 65_536;
+
+/** `parse` gets each field of `fieldTexts` as soon as it is there: of two errors, the first in the text counts. */
 export function splitRecordText(
   text: string,
   count: number,
   parse: (part: string | null, index: number) => Datum,
   mayBeShorter: boolean,
 ): readonly Datum[] {
+  const values: Datum[] = [];
+  for (const part of fieldTexts(text, count, mayBeShorter)) {
+    if (part !== undefined) values.push(parse(part, values.length));
+  }
+  return values;
+}
+
+/**
+ * Reads the text form of a row: `(1,"a b",)`, where an empty place is null. It gives each field without its quotes, and undefined
+ * where a step ends. A text that is kept may be shorter than its type is by now.
+ */
+export function* fieldTexts(
+  text: string,
+  count: number,
+  mayBeShorter: boolean,
+): Generator<string | null | undefined, void> {
   const malformed = (detail: string): SqlError =>
     new SqlError("invalid_text_representation", `malformed record literal: "${text}"`, { detail });
   const isSpace = (place: number): boolean => /[ \t\n\v\f\r]/.test(text[place] ?? "");
   let at = 0;
   while (isSpace(at)) at++;
   if (text[at++] !== "(") throw malformed("Missing left parenthesis.");
-  const values: Datum[] = [];
-  for (let index = 0; index < count; index++) {
+  for (let index = 0, stepEnd = stepCharacters; index < count; index++) {
     if (index > 0) {
       if (mayBeShorter && text[at] === ")") break;
       if (text[at] !== ",") throw malformed("Too few columns.");
       at++;
     }
     if (text[at] === "," || text[at] === ")") {
-      values.push(parse(null, index));
+      yield null;
       continue;
     }
-    let part = "";
-    let isQuoted = false;
+    let [earlier, part, isQuoted] = ["", "", false];
     while (isQuoted || (text[at] !== "," && text[at] !== ")")) {
+      if (at >= stepEnd) {
+        [earlier, part, stepEnd] = [earlier + detachedText(part), "", at + stepCharacters];
+        yield undefined;
+      }
       const from = at;
-      while (at < text.length && !`"\\,)`.includes(text.charAt(at))) at++;
+      at = plainEnd(text, from, Math.min(stepEnd, text.length), isQuoted);
       if (at > from) {
         part += text.slice(from, at);
         continue;
@@ -47,10 +67,19 @@ export function splitRecordText(
       if (character === undefined) throw malformed("Unexpected end of input.");
       part += character;
     }
-    values.push(parse(part, index));
+    yield earlier + part;
   }
   if (text[at++] !== ")") throw malformed("Too many columns.");
   while (isSpace(at)) at++;
   if (at < text.length) throw malformed("Junk after right parenthesis.");
-  return values;
+}
+
+/** Where the characters end that stand for themselves. */
+function plainEnd(text: string, from: number, end: number, isQuoted: boolean): number {
+  for (let at = from; at < end; at++) {
+    const code = text.charCodeAt(at);
+    if (code === quote || code === backslash) return at;
+    if (!isQuoted && (code === comma || code === closing)) return at;
+  }
+  return end;
 }

@@ -1,10 +1,11 @@
 import { SqlError, notSupported } from "#base/errors.ts";
+import type { Steps } from "#base/steps.ts";
 import type { BinaryReader } from "#sql/types/binary-reader.ts";
 import { SqlRecord } from "#sql/types/datum.ts";
 import type { Datum } from "#sql/types/datum.ts";
 import { requireDomainOfPart } from "#sql/types/domain-parts.ts";
 import type { Attribute, InputContext } from "#sql/types/format-settings.ts";
-import { splitRecordText } from "#sql/types/record-text.ts";
+import { fieldTexts, splitRecordText } from "#sql/types/record-text.ts";
 import { defineType } from "#sql/types/sql-type.ts";
 import type { SqlType, TypeDirectory } from "#sql/types/sql-type.ts";
 import { typeReference } from "#sql/types/user-type.ts";
@@ -37,6 +38,7 @@ export function compositeType(oid: number, arrayOid: number, types: TypeDirector
     ioPrefix: "record_",
     text: {
       parse: (text, context) => parseRecord(oid, text, context, types),
+      parseInSteps: (text, context) => recordSteps(oid, text, context, types),
       formatter: recordFormatter(types),
       dependsOn: "labels",
       mayBeLarge: true,
@@ -94,6 +96,32 @@ function parseRecord(
     return fitted(attribute, type, datum, context);
   };
   const fields = splitRecordText(text, attributes.length, parse, context.isStored === true);
+  return made(oid, attributes, fields);
+}
+
+/** A shorter field is read in one go. */
+const longFieldMin = 65_536;
+
+function* recordSteps(
+  oid: number,
+  text: string,
+  context: InputContext,
+  types: TypeDirectory,
+): Steps<SqlRecord | undefined> {
+  if (text.length < longFieldMin) return undefined;
+  const attributes = attributesOf(oid, context);
+  const fields: Datum[] = [];
+  for (const part of fieldTexts(text, attributes.length, context.isStored === true)) {
+    yield;
+    const attribute = attributes[fields.length];
+    if (part === undefined || attribute === undefined) continue;
+    const type = types.get(attribute.typeOid);
+    const isLong = part !== null && part.length >= longFieldMin;
+    const steps = isLong ? type.text.parseInSteps?.(part, context) : undefined;
+    let datum = (steps && (yield* steps)) ?? null;
+    if (part !== null) datum ??= type.text.parse(part, context, attribute.typmod);
+    fields.push(fitted(attribute, type, datum, context));
+  }
   return made(oid, attributes, fields);
 }
 
