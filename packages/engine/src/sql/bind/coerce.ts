@@ -1,5 +1,6 @@
 import { SqlError, notSupported } from "#base/errors.ts";
 import type { SqlErrorFields } from "#base/errors.ts";
+import type { Steps } from "#base/steps.ts";
 import { oids } from "#sql/types/builtin-types.ts";
 import { bindCast, findCast } from "#sql/types/cast.ts";
 import type { CastContext } from "#sql/types/cast.ts";
@@ -190,8 +191,10 @@ function readLiteral(
     // Only interval reads its modifier here (INTERVAL '1' HOUR); others are applied afterwards.
     const typmod = target.type.oid === oids.interval ? target.typmod : -1;
     const { oid } = target.type;
+    // The name of an object is short, and may be that of one which this statement makes.
+    const isName = target.type.byValue && target.type.text.dependsOn === "schema";
     const datum =
-      position !== undefined && mayBeLongInput(oid, value.length)
+      position !== undefined && !isName && mayBeLongInput(oid, value.length)
         ? readLongLiteral(environment, oid, value, position)
         : parseText(oid, typmod, value, environment.literals);
     return { kind: "constant", value: datum, result, position };
@@ -211,7 +214,18 @@ function readLongLiteral(
   const datum = isShort ? ifQuick(() => parseText(oid, -1, text, literals)) : undefined;
   if (datum !== undefined) return datum;
   const name = `${position} as ${oid}: ${isShort ? text : text.length}`;
-  return environment.longResult(name, () => parseTextInSteps(oid, text, literals));
+  return environment.longResult(name, () =>
+    failingAt(position, parseTextInSteps(oid, text, literals)),
+  );
+}
+
+/** The steps are taken outside the binder, where nobody knows the place of their error. */
+function* failingAt(position: number, steps: Steps<Datum>): Steps<Datum> {
+  try {
+    return yield* steps;
+  } catch (error) {
+    throw error instanceof SqlError ? error.with({ position }) : error;
+  }
 }
 
 function applyModifier(

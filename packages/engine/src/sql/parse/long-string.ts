@@ -35,23 +35,26 @@ function mayContinue(text: string, end: number): boolean {
   return text.charAt(nextLexemeAt(text, end)) === "'";
 }
 
-/** Puts the strings where the grammar saw empty ones; answers the places of those that it took for something else. */
+/**
+ * Puts the strings where the grammar saw empty ones; answers the places of those that it took for something else. One string may
+ * stand in the tree several times: `SET (a, b) = (…)` has a copy of its right side for each column.
+ */
 export function putBack(tree: ParseResult, strings: ReadonlyMap<number, string>): number[] {
   if (strings.size === 0) return [];
-  const left = new Map(strings);
+  const left = new Set(strings.keys());
   // Long chains of operators nest too deep for a recursion.
   const ahead: unknown[] = [tree.stmts];
-  while (ahead.length > 0 && left.size > 0) {
+  while (ahead.length > 0) {
     const value = ahead.pop();
     if (typeof value !== "object" || value === null) continue;
     if ("A_Const" in value) {
       const constant = value.A_Const as { location?: number; sval?: { sval?: string } };
       const place = constant.location ?? 0;
-      const string = left.get(place);
+      const string = strings.get(place);
       if (string === undefined || constant.sval === undefined) continue;
       constant.sval = { sval: string };
       left.delete(place);
     } else for (const inner of Object.values(value) as readonly unknown[]) ahead.push(inner);
   }
-  return [...left.keys()];
+  return [...left];
 }

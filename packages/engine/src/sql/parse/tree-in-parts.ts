@@ -175,7 +175,7 @@ function shiftPlaces(nodes: readonly Node[], bytes: number): void {
 
 const links: readonly Link[] = ["or", "and", "when", ",", "select", "values", "with"];
 
-/** Puts the terms where their stand-ins are. False if one of those is no term of such a chain. */
+/** Puts the terms where their stand-ins are. False if one of those is no term of such a chain, or the grammar has copied it. */
 function* graft(tree: ParseResult, termsByPlace: ReadonlyMap<number, Terms>): Steps<boolean> {
   const chains: { readonly link: Link; readonly nodes: Node[] }[] = [];
   const unions: SelectStmt[] = [];
@@ -193,13 +193,14 @@ function* graft(tree: ParseResult, termsByPlace: ReadonlyMap<number, Terms>): St
       unions.push(value as SelectStmt);
     for (const inner of Object.values(value) as readonly unknown[]) ahead.push(inner);
   }
-  let found = 0;
+  const found = new Set<Terms>();
   for (const union of unions) {
     const [target] = union.rarg?.targetList ?? [];
     const terms = target && termsByPlace.get(standInPlace(target) - "SELECT ".length);
     const [queries] = terms?.link === "union" ? terms.nodes : [];
-    if (queries === undefined || !("SelectStmt" in queries)) continue;
-    if (graftUnion(union, queries.SelectStmt)) found++;
+    if (terms === undefined || queries === undefined || !("SelectStmt" in queries)) continue;
+    if (found.has(terms)) return false;
+    if (graftUnion(union, queries.SelectStmt)) found.add(terms);
   }
   for (const { link, nodes } of chains) {
     for (const node of nodes.splice(0)) {
@@ -208,7 +209,8 @@ function* graft(tree: ParseResult, termsByPlace: ReadonlyMap<number, Terms>): St
         nodes.push(node);
         continue;
       }
-      found++;
+      if (found.has(terms)) return false;
+      found.add(terms);
       // The keyword of the first stands in front of the stretch.
       const [first] = terms.nodes;
       if (first !== undefined && "CaseWhen" in first && "CaseWhen" in node) {
@@ -217,7 +219,7 @@ function* graft(tree: ParseResult, termsByPlace: ReadonlyMap<number, Terms>): St
       nodes.push(...terms.nodes);
     }
   }
-  return found === termsByPlace.size;
+  return found.size === termsByPlace.size;
 }
 
 /** Makes `before UNION stand-in` into `before UNION queries`. False if it is more than that. */

@@ -280,3 +280,23 @@ test("a long row of INSERT may call a set-returning function, if it is the only 
 test("position() takes a long string in parentheses", async () => {
   expect(await rows(`SELECT position('b' IN ('${blanks}b'))`)).toEqual([["10001"]]);
 });
+
+test.each([
+  ["(big, body) = (1, $long)", 70_000],
+  ["(body, big, price) = (SELECT $long, 1, 2)", 70_000],
+  ["(big, body) = ROW (1, $long || $long)", 140_000],
+])("a long string is stored by SET %s", async (assignment, length) => {
+  const set = `SET ${assignment.replaceAll("$long", `'${"x".repeat(70_000)}'`)}`;
+  for (const change of [
+    `UPDATE t ${set} WHERE id = 1`,
+    `INSERT INTO t VALUES (1) ON CONFLICT (id) DO UPDATE ${set}`,
+  ]) {
+    expect(await rows(`BEGIN; ${change} RETURNING length(body)`)).toEqual([[String(length)]]);
+    await rows("ROLLBACK");
+  }
+});
+
+test("the error of a long literal has its place", async () => {
+  const { error } = await runText(session, `SELECT '[${list(30_000, String)}'::jsonb`);
+  expect([error?.code, error?.fields.position]).toEqual(["22P02", 8]);
+});
