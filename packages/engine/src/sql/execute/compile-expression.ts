@@ -12,7 +12,7 @@ import type {
   Subquery,
 } from "#sql/bind/expression.ts";
 import { isRowValue } from "#sql/bind/row-attributes.ts";
-import { callSizesOf, documentsDecodedBy, needsItems } from "#sql/types/call-size.ts";
+import { callSizesOf, documentsDecodedBy, isDocument, needsItems } from "#sql/types/call-size.ts";
 import { comparatorFor } from "#sql/types/compare.ts";
 import type { Datum } from "#sql/types/datum.ts";
 import { oids } from "#sql/types/builtin-types.ts";
@@ -482,5 +482,5 @@ function looksIntoArrays(expression: Expression): boolean {
 }
 
 function mayBeStoredDocument({ kind, result }: Expression): boolean {
-  return result.type.oid === oids.jsonb && kind !== "constant" && kind !== "parameter";
+  return isDocument(result.type.oid) && kind !== "constant" && kind !== "parameter";
 }

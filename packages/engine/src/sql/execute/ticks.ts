@@ -1,6 +1,7 @@
 import type { Call, Expression } from "#sql/bind/expression.ts";
 import { Jsonb, SqlArray, SqlRecord, type Datum, type Row } from "#sql/types/datum.ts";
 import { Numeric } from "#sql/types/numeric.ts";
+import { StoredJsonb } from "#sql/types/stored-jsonb.ts";
 
 /*
  * Ticks are a guess at work that costs next to nothing to make, where a look at the clock costs as much as a simple row. They
@@ -67,7 +68,8 @@ function ticksOfObject(value: Datum): number {
     // A longer one is looked at more closely anyway.
     return 4 * itemCount + (itemCount < lookTicksMin ? ticksOfRow(value.items) : 0);
   }
-  // Only a walk through all of a document would tell its size.
+  if (value instanceof StoredJsonb) return Math.max(callTicks, value.bytes.length >> 2);
+  // Only a walk through all of another document would tell its size.
   return value instanceof Jsonb ? callTicks : 1;
 }
 

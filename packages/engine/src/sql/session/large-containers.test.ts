@@ -76,3 +76,14 @@ test.each([
   expect(await rows(`SELECT ${value} FROM t`)).toEqual([[expected]]);
   expect(jobCount).toBe(0);
 });
+
+test.each([
+  ["store::text", '"k1"=>"k1"'],
+  ["format('%s', store)", '"k1"=>"k1"'],
+  ["ROW(store)::text", '("""k1""=>""k1""'],
+  ["ARRAY[store]::text", '{"\\"k1\\"=>\\"k1\\"'],
+  ["(ARRAY[store]::text::hstore[] = ARRAY[store])::text", "true"],
+  ["to_json(ROW(store))::text", '{"f1":{"k1": "k1"'],
+])("a large hstore is written as a small one is: %s", async (value, start) => {
+  expect(await rows(`SELECT left(${value}, ${start.length}) FROM t`)).toEqual([[start]]);
+});

@@ -539,6 +539,7 @@ test.each([
   ["SELECT jsonb_set(j, '{a,0,n}', '7') #> '{a,0,n}' FROM d WHERE id = 1", "7", 1],
   [`SELECT j -> 'a' @> '[{"n": 9}]', (j -> 'a') - 0 -> 0 -> 'n' FROM d`, "t,2", 2],
   [`SELECT j @> '{"a": [{"n": 9}]}' FROM d`, "t", 1],
+  ["SELECT left(j ->> 'a', 9), right(j #>> '{a}', 4) FROM d WHERE id = 1", '[{"n": 1,,h"}]', 1],
   ["SELECT count(*) FROM d, jsonb_array_elements(j -> 'a')", "12000", 1],
   ["SELECT count(*) FROM d WHERE jsonb_path_exists(j, '$.a[5]')", "1", 1],
   [`UPDATE d SET j = j || '{"b": 2}' RETURNING j -> 'b'`, "2", 1],

@@ -72,8 +72,11 @@ function usesParts({
 
 /** These find their way in the bytes of a stored document, or do not look at it. */
 const seeking =
-  names(`-> ->> #> #>> jsonb_extract_path jsonb_extract_path_text jsonb_typeof jsonb_array_length pg_typeof
-  num_nulls num_nonnulls`);
+  names(`-> ->> #> #>> jsonb_extract_path jsonb_extract_path_text jsonb_typeof jsonb_array_length
+  fetchval exist defined pg_typeof num_nulls num_nonnulls`);
+
+/** These give the text of what they find in a document, which may be most of it. */
+const writingMember = names("->> #>> jsonb_extract_path_text");
 
 /** These look only at the dimensions of an array, or not at all. */
 const measuring =
@@ -87,12 +90,16 @@ export function needsItems({ name }: ScalarFunction): boolean {
 /** No function has a lower `quickMax`, unless it gives rows. */
 export const quickSizeMin = 1_024;
 
-const ordinary: CallSizes = { quickMax: 16_384, longMin: longValueMin, countsParts: "none" };
+const quickSizeMax = 16_384;
+
+const ordinary: CallSizes = { quickMax: quickSizeMax, longMin: longValueMin, countsParts: "none" };
 const ofSearch: CallSizes = { ...ordinary, longMin: 8 * longValueMin };
 const ofMatch: CallSizes = { ...ofSearch, quickMax: quickSizeMin };
 /** Only a walk through a document tells its size, so none passes for quick. */
 const ofParts: CallSizes = { ...ordinary, quickMax: quickSizeMin, countsParts: "outer" };
 const ofUsedParts: CallSizes = { ...ofParts, countsParts: "used" };
+/** They are too common to try each call with patience: only those on a long stored document are. */
+const ofMemberText: CallSizes = { ...ordinary, countsParts: "used" };
 const ofConversion: CallSizes = { ...ofParts, countsParts: "all" };
 /** The domain of a field can make a long value of a short one. */
 const ofRows: CallSizes = { ...ordinary, quickMax: 0 };
@@ -100,6 +107,7 @@ const ofRows: CallSizes = { ...ordinary, quickMax: 0 };
 /** Undefined: its calls are always made in one go. */
 export function callSizesOf(fn: ScalarFunction | SetReturningFunction): CallSizes | undefined {
   const { name, argTypes } = fn;
+  if (writingMember.has(name) && argTypes[0] === oids.jsonb) return ofMemberText;
   if (convertsContainers(fn)) return ofConversion;
   if (usesParts(fn)) return ofUsedParts;
   if (copying.has(name) || fn.volatility === "volatile" || fn.readsCatalog === true)
@@ -151,7 +159,7 @@ function mayBeLong(typeOid: number): boolean {
   return typeOid !== oids.numeric && (findType(typeOid)?.length ?? 0) < 0;
 }
 
-function isDocument(typeOid: number): boolean {
+export function isDocument(typeOid: number): boolean {
   return typeOid === oids.jsonb || findType(typeOid)?.name === "hstore";
 }
 

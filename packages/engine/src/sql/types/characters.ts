@@ -191,3 +191,11 @@ function pieces(text: string, change: (start: number, end: number) => number): s
   }
   return changed;
 }
+
+/** As `join`, but it copies nothing: to make one string of megabytes is left to whoever reads it. */
+export function chained(texts: readonly string[], separator: string): string {
+  let whole = "";
+  for (const [at, text] of texts.entries()) whole += at === 0 ? text : separator + text;
+  checkJoinedLength(whole.length);
+  return whole;
+}

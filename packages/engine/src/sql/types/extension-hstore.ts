@@ -22,6 +22,7 @@ import { hasAllKeys, hasAnyKey } from "./json-keys.ts";
 import { formatJson, parseJson, quoteJsonString } from "./json-text.ts";
 import { spendPatience, spendPatienceOnMembers } from "./patience.ts";
 import { completeRecord } from "./record-fields.ts";
+import { isSearchable } from "./stored-jsonb.ts";
 import { formatText } from "./text-format.ts";
 
 /** For a call that goes through all of them. */
@@ -47,12 +48,18 @@ function byKeys(isKept: boolean): (store: Jsonb, keys: SqlArray) => Jsonb {
 }
 
 function contains(outer: Jsonb, inner: Jsonb): boolean {
-  if (pairsOf(inner).size > pairsOf(outer).size) return false;
-  return allPairsOf(inner).every(([key, value]) => pairsOf(outer).get(key) === value);
+  if (!isSearchable(outer) && pairsOf(inner).size > pairsOf(outer).size) return false;
+  return allPairsOf(inner).every(([key, value]) => find(outer, key) === value);
+}
+
+/** Undefined: it has no such key. A stored one is searched in its bytes. */
+function find(store: Jsonb, key: string): string | null | undefined {
+  if (!isSearchable(store)) return pairsOf(store).get(key);
+  return store.search(key)?.value as string | null | undefined;
 }
 
 function valueOf(store: Jsonb, key: string): string | null {
-  return pairsOf(store).get(key) ?? null;
+  return find(store, key) ?? null;
 }
 
 function valuesOf(store: Jsonb, { items, dimensions }: SqlArray): SqlArray {
@@ -117,7 +124,7 @@ const bySymbol: Readonly<Record<string, readonly ScalarFunction[]>> = {
       hstoreOf([...allPairsOf(right), ...allPairsOf(left)]),
     ),
   ],
-  "?": [scalar("exist", [hstore, text], bool, (store, key) => pairsOf(store).has(key))],
+  "?": [scalar("exist", [hstore, text], bool, (store, key) => find(store, key) !== undefined)],
   "?|": [
     scalar("exists_any", [hstore, textArray], bool, (store, keys) => hasAnyKey(store.value, keys)),
   ],

@@ -1,13 +1,14 @@
 import { SqlError } from "#base/errors.ts";
 import { allSteps, stepLength, type Steps } from "#base/steps.ts";
 import { oids } from "./builtin-types.ts";
+import { chained } from "./characters.ts";
 import { Jsonb, type Datum, type JsonValue } from "./datum.ts";
 import { any, anyelement, json, jsonb, polymorphicAggregate } from "./define.ts";
 import type { Accumulator, AggregateFunction, CallTypes, EvalContext } from "./function.ts";
 import { jsonTextSteps, jsonValueSteps } from "./json-conversion-steps.ts";
 import { jsonTextOf, toJsonValue } from "./json-conversion.ts";
 import { formatJson, jsonObject, jsonObjectSteps } from "./json-text.ts";
-import { chained, isLargeValue, oneGoPartsMax, type LargeValue } from "./nested-steps.ts";
+import { isLargeValue, oneGoPartsMax, type LargeValue } from "./nested-steps.ts";
 import { isArrayType } from "./type.ts";
 import { isComposite } from "./user-type.ts";
 

@@ -42,10 +42,14 @@ import {
   sourceWithoutNulls,
 } from "./json-source.ts";
 import { formatJson, jsonObject, parseJson, prettyJson, quoteJsonString } from "./json-text.ts";
+import { documentTextSteps } from "./large-text.ts";
+import { oneGoPartsMax } from "./nested-steps.ts";
 import { spendPatienceOnMembers } from "./patience.ts";
+import { losePatience, patienceLeft } from "./patience.ts";
 import {
   containsDocument,
   documentAtPath,
+  isLargeDocument,
   isSearchable,
   itemOfDocument,
   lengthOfDocument,
@@ -53,6 +57,7 @@ import {
   memberOfDocument,
   typeOfDocument,
 } from "./stored-jsonb.ts";
+import { decodeInSteps } from "./undecoded.ts";
 
 const stable = { volatility: "stable" } as const;
 
@@ -65,8 +70,8 @@ function pathOf({ items }: SqlArray): readonly string[] | undefined {
 interface JsonForm<T extends Datum> {
   readonly type: ArgType<T>;
   readonly prefix: "json" | "jsonb";
-  member(document: T, key: string): T | undefined;
-  item(document: T, index: number): T | undefined;
+  readonly member: (document: T, key: string) => T | undefined;
+  readonly item: (document: T, index: number) => T | undefined;
   atPath(document: T, steps: readonly string[]): T | undefined;
   read(document: T): JsonValue;
   typeName(document: T): string;
@@ -101,11 +106,36 @@ const textualForm: JsonForm<string> = {
 
 function textIn<T extends Datum>(form: JsonForm<T>, part: T | undefined): string | null {
   if (part === undefined) return null;
+  if (patienceLeft() < Infinity && isLongToWrite(part)) losePatience();
   if (part instanceof StoredJsonb && (part.isArray || part.isSearchable)) return part.format();
   const value = form.read(part);
   if (value === null) return null;
   if (typeof value === "string") return value;
   return part instanceof Jsonb ? formatJson(value) : String(part);
+}
+
+function isLongToWrite(part: Datum | undefined): boolean {
+  return part instanceof Jsonb && isLargeDocument(part, oneGoPartsMax);
+}
+
+/** A call that gives the text of the part which `find` comes to. */
+function partAsText<T extends Datum, Step extends Datum>(
+  form: JsonForm<T>,
+  [name, stepType]: readonly [string, ArgType<Step>],
+  find: (document: T, step: Step) => T | undefined,
+  options?: { readonly variadic: boolean },
+): ScalarFunction {
+  const write = (document: T, step: Step): string | null => textIn(form, find(document, step));
+  const fn = scalar(name, [form.type, stepType], text, write, options);
+  if (form.prefix === "json") return fn;
+  return {
+    ...fn,
+    *steps([document = null, step = null]) {
+      yield* decodeInSteps([document]);
+      const part = find(document as T, step as Step);
+      return isLongToWrite(part) ? yield* documentTextSteps(part as Jsonb) : textIn(form, part);
+    },
+  };
 }
 
 function accessors<T extends Datum>(
@@ -120,16 +150,10 @@ function accessors<T extends Datum>(
     operators: [
       scalar("->", [type, text], type, (document, key) => form.member(document, key) ?? null),
       scalar("->", [type, int4], type, (document, index) => form.item(document, index) ?? null),
-      scalar("->>", [type, text], text, (document, key) =>
-        textIn(form, form.member(document, key)),
-      ),
-      scalar("->>", [type, int4], text, (document, index) =>
-        textIn(form, form.item(document, index)),
-      ),
+      partAsText(form, ["->>", text], form.member),
+      partAsText(form, ["->>", int4], form.item),
       scalar("#>", [type, textArray], type, (document, path) => follow(document, path) ?? null),
-      scalar("#>>", [type, textArray], text, (document, path) =>
-        textIn(form, follow(document, path)),
-      ),
+      partAsText(form, ["#>>", textArray], follow),
     ],
     functions: [
       scalar(
@@ -139,13 +163,7 @@ function accessors<T extends Datum>(
         (document, path) => follow(document, path) ?? null,
         { variadic: true },
       ),
-      scalar(
-        `${prefix}_extract_path_text`,
-        [type, textArray],
-        text,
-        (document, path) => textIn(form, follow(document, path)),
-        { variadic: true },
-      ),
+      partAsText(form, [`${prefix}_extract_path_text`, textArray], follow, { variadic: true }),
       scalar(`${prefix}_typeof`, [type], text, (document) => form.typeName(document)),
       scalar(`${prefix}_array_length`, [type], int4, (document) => {
         const length = form.length(document);

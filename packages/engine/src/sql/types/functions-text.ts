@@ -4,6 +4,7 @@ import { arrayOf, splitText } from "./array-text.ts";
 import { inetType } from "./builtin/inet.ts";
 import { oids } from "./builtin-types.ts";
 import {
+  chained,
   characterCount,
   checkJoinedLength,
   checkTextLength,
@@ -34,7 +35,7 @@ import {
   variadicAny,
 } from "./define.ts";
 import { writingInSteps } from "./large-text.ts";
-import { chained, partsOf } from "./nested-steps.ts";
+import { partsOf } from "./nested-steps.ts";
 import { findPart } from "./find-part.ts";
 import type { EvalContext, ScalarFunction } from "./function.ts";
 import { formatMessage } from "./format-function.ts";

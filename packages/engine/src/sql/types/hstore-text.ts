@@ -1,6 +1,6 @@
 import { SqlError } from "#base/errors.ts";
 import { stepLength, type Steps } from "#base/steps.ts";
-import { escapeQuotes } from "./characters.ts";
+import { chained, escapeQuotes } from "./characters.ts";
 
 export type Pair = readonly [key: string, value: string | null];
 
@@ -88,6 +88,16 @@ function quoted(word: string | null): string {
   return word === null ? "NULL" : `"${escapeQuotes(word, "\\")}"`;
 }
 
-export function formatPairs(pairs: Iterable<Pair>): string {
-  return Array.from(pairs, ([key, value]) => `${quoted(key)}=>${quoted(value)}`).join(", ");
+export function* formatPairs(pairs: Iterable<Pair>): Steps<string> {
+  const steps: string[] = [];
+  let step: string[] = [];
+  for (const [key, value] of pairs) {
+    if (step.length === stepLength) {
+      steps.push(step.join(", "));
+      step = [];
+      yield;
+    }
+    step.push(`${quoted(key)}=>${quoted(value)}`);
+  }
+  return chained([...steps, step.join(", ")], ", ");
 }

@@ -1,12 +1,13 @@
 import type { Steps } from "#base/steps.ts";
 import { oids } from "./builtin-types.ts";
+import { chained } from "./characters.ts";
 import { Jsonb, type JsonValue } from "./datum.ts";
 import type { InputContext } from "./format-settings.ts";
 import type { ScalarFunction } from "./function.ts";
 import { jsonTextOf, memberHeads, objectOfFields, toJsonValue } from "./json-conversion.ts";
 import { parseJsonInSteps } from "./json-text.ts";
 import { documentTextSteps } from "./large-text.ts";
-import { chained, convertingArguments, convertInSteps, isLargeValue } from "./nested-steps.ts";
+import { convertingArguments, convertInSteps, isLargeValue } from "./nested-steps.ts";
 import type { Conversion, LargeValue } from "./nested-steps.ts";
 import { valueInSteps } from "./stored-jsonb.ts";
 

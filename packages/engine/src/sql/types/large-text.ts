@@ -1,13 +1,12 @@
 import type { Steps } from "#base/steps.ts";
 import { boundsText, quoteArrayItem, quoteRecordField } from "./array-text.ts";
 import { oids } from "./builtin-types.ts";
-import { checkJoinedLength, escapeQuotes } from "./characters.ts";
+import { chained, checkJoinedLength, escapeQuotes } from "./characters.ts";
 import type { Datum, Jsonb, JsonValue } from "./datum.ts";
 import type { InputContext } from "./format-settings.ts";
 import type { ScalarFunction } from "./function.ts";
 import { formatJson, isJsonArray, isJsonObject, isLarge, quoteJsonString } from "./json-text.ts";
 import {
-  chained,
   convertingArguments,
   convertInSteps,
   isLargeValue,
@@ -55,7 +54,8 @@ function asText(context: InputContext): Conversion<string> {
       // The type says how items are written: an oid[] may stand for a regclass[].
       return isTrueArrayType(typeOid) ? getType(typeOid).elementOid : undefined;
     },
-    document: documentTextSteps,
+    document: (document, typeOid) =>
+      getType(typeOid).text.formatInSteps?.(document) ?? documentTextSteps(document),
     join: (items) => items.join(","),
     list: (items, whole) => `${whole ? boundsText(whole) : ""}{${chained(items, ",")}}`,
     record: (_, fields) => `(${chained(fields, ",")})`,

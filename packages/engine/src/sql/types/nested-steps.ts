@@ -62,8 +62,8 @@ export interface Conversion<Result> {
   inOneGo(typeOid: number, place: Place): (datum: Datum) => Result;
   /** Undefined: such an array is converted in one go. */
   elementOid(typeOid: number, array: SqlArray): number | undefined;
-  /** Of a `jsonb`, or the text of a `json`. */
-  document(document: Jsonb | string): Steps<Result>;
+  /** Of a `jsonb` or an `hstore`, or the text of a `json`. */
+  document(document: Jsonb | string, typeOid: number): Steps<Result>;
   /** Only where results are texts: makes one of neighbouring items. */
   readonly join?: (items: readonly Result[]) => Result;
   /** One dimension of an array; `whole` is given for the outermost. */
@@ -102,7 +102,7 @@ class Walk<Result> {
     if (this.#depth >= depthMax && conversion.embed === undefined) return inOneGo();
     let result: Result;
     if (datum instanceof Jsonb || typeof datum === "string") {
-      result = yield* conversion.document(datum);
+      result = yield* conversion.document(datum, typeOid);
     } else if (datum instanceof SqlRecord) {
       this.#depth++;
       result = yield* this.#record(completeRecord(datum, conversion.context));
@@ -182,14 +182,6 @@ class Walk<Result> {
     this.#parts = 0;
     return true;
   }
-}
-
-/** As `join`, but it copies nothing: to make one string of megabytes is left to whoever reads it. */
-export function chained(texts: readonly string[], separator: string): string {
-  let whole = "";
-  for (const [at, text] of texts.entries()) whole += at === 0 ? text : separator + text;
-  checkJoinedLength(whole.length);
-  return whole;
 }
 
 /**

@@ -100,6 +100,8 @@ export interface TextForm<T extends Datum> {
   parseInSteps?(text: string, context: InputContext): Steps<T | undefined>;
   /** The output function under fixed settings. */
   formatter(context: InputContext): (datum: T) => string;
+  /** The same in steps, of a type whose values are held as documents, and are not written as JSON. */
+  formatInSteps?(datum: T): Steps<string>;
   /**
    * What the text depends on besides the value. `settings` are the session's; names in the `catalog` may change
    * between two statements; those in the `schema` are of tables, types or schemas, which no plan may outlive. `labels`

@@ -1,5 +1,5 @@
 import { SqlError } from "#base/errors.ts";
-import { allSteps } from "#base/steps.ts";
+import { allSteps, stepLength, type Steps } from "#base/steps.ts";
 import type { BinaryReader } from "#sql/types/binary-reader.ts";
 import { cast } from "#sql/types/cast-table.ts";
 import { Jsonb } from "#sql/types/datum.ts";
@@ -9,8 +9,10 @@ import { formatPairs, parsePairs, type Pair } from "#sql/types/hstore-text.ts";
 import { formatJson, jsonObject, jsonObjectSteps } from "#sql/types/json-text.ts";
 import { spendPatienceOnMembers } from "#sql/types/patience.ts";
 import { defineType } from "#sql/types/sql-type.ts";
+import { valueInSteps } from "#sql/types/stored-jsonb.ts";
 import { decodeText } from "#sql/types/utf8.ts";
 import { jsonb as jsonbType } from "./jsonb.ts";
+import { int32Bytes } from "./number-forms.ts";
 
 /*
  * A datum is a jsonb object whose values are all texts or null. Both types keep their keys in the same order, so rows, keys,
@@ -55,13 +57,25 @@ function readPairs(reader: BinaryReader): Jsonb {
   return hstoreOf(pairs);
 }
 
-function writePairs(datum: Jsonb): Uint8Array {
+function* writePairs(datum: Jsonb): Steps<Uint8Array> {
+  yield* valueInSteps(datum);
   const pairs = pairsOf(datum);
-  const words = [...pairs].flat();
+  const parts: Uint8Array[] = [int32Bytes(pairs.size)];
+  let words: (string | null)[] = [];
+  for (const pair of pairs) {
+    if (words.push(...pair) < stepLength) continue;
+    parts.push(bytesOfWords(words));
+    words = [];
+    yield;
+  }
+  return Buffer.concat([...parts, bytesOfWords(words)]);
+}
+
+function bytesOfWords(words: readonly (string | null)[]): Uint8Array {
   const bytes = Buffer.alloc(
-    words.reduce((sum, word) => sum + 4 + Buffer.byteLength(word ?? ""), 4),
+    words.reduce((sum, word) => sum + 4 + Buffer.byteLength(word ?? ""), 0),
   );
-  let at = bytes.writeInt32BE(pairs.size);
+  let at = 0;
   for (const word of words) {
     const length = bytes.write(word ?? "", at + 4);
     at = bytes.writeInt32BE(word === null ? -1 : length, at) + length;
@@ -84,10 +98,19 @@ export const hstoreType = defineType<Datum>({
       const pairs = yield* parsePairs(text);
       return new Jsonb(yield* jsonObjectSteps(pairs.toReversed()));
     },
-    formatter: () => (datum) => formatPairs(pairsOf(datum as Jsonb)),
+    formatter: () => (datum) => allSteps(formatPairs(pairsOf(datum as Jsonb))),
+    *formatInSteps(datum: Jsonb) {
+      yield* valueInSteps(datum);
+      return yield* formatPairs(pairsOf(datum));
+    },
     dependsOn: "nothing",
+    mayBeLarge: true,
   },
-  binary: { read: readPairs, write: writePairs },
+  binary: {
+    read: readPairs,
+    write: (datum: Jsonb) => allSteps(writePairs(datum)),
+    writeInSteps: writePairs,
+  },
   casts: [
     cast(textArray, hstore, "explicit", hstoreOfArray),
     cast(hstore, jsonb, "explicit", (datum) => datum),
