@@ -3,8 +3,10 @@ import { createHash, randomUUID } from "node:crypto";
 import { existsSync, mkdirSync, readFileSync, renameSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { transform, version } from "esbuild";
+import { withSmallThresholds } from "./small-thresholds.mjs";
 
 const cache = join(import.meta.dirname, "../../node_modules/.cache/strip-types");
+const small = process.env.HOLO_TEST_SMALL_THRESHOLDS ?? "";
 const options = { loader: "ts", target: "node20", sourcemap: "inline", sourcesContent: false };
 
 export async function load(url, context, nextLoad) {
@@ -12,7 +14,7 @@ export async function load(url, context, nextLoad) {
   if (file.protocol !== "file:" || !file.pathname.endsWith(".ts")) return nextLoad(url, context);
   // Vitest asks for a test file with another query each time.
   file.search = "";
-  const text = readFileSync(file, "utf8");
+  const text = withSmallThresholds(file.pathname, readFileSync(file, "utf8"), small);
   const all = { ...options, sourcefile: file.href };
   const hash = createHash("sha1")
     .update(JSON.stringify([version, all]))

@@ -5,15 +5,19 @@ import { clusterSubject } from "#testing/random-sql/cluster-subject.ts";
 import { runMigrations } from "#testing/random-sql/migration-run.ts";
 import { runMutants, type MutantFinding } from "#testing/random-sql/mutants.ts";
 import { compareProgram } from "#testing/random-sql/random-comparison.ts";
+import { RandomProgram } from "#testing/random-sql/random-program.ts";
 import { compareSessions } from "#testing/random-sql/session-comparison.ts";
 import { slowCalls } from "#testing/random-sql/slow-calls.ts";
-import { filesBelow } from "#testing/random-sql/suite-statements.ts";
+import { filesBelow, readStatements } from "#testing/random-sql/suite-statements.ts";
+import { ThresholdComparison } from "#testing/random-sql/threshold-comparison.ts";
+import { callScript, valueScripts } from "#testing/random-sql/value-statements.ts";
 
 /** npm run random-sql: random statements beside PostgreSQL, and mutated ones on their own. */
 const help = `Usage: npm run random-sql -- compare|sessions [--seeds N] [--from SEED] [--statements N] [--cluster]
        npm run random-sql -- migrations [--seeds N] [--from SEED]
        npm run random-sql -- mutate [--seed N] [--mutants N] [--from N] FILE|FOLDER...
        npm run random-sql -- calls [--seed N]
+       npm run random-sql -- thresholds [--groups LIST] [--seeds N] [--from SEED] [--cluster] [FILE|FOLDER...]
 
 compare     Makes a schema, rows, queries and changes from each seed, runs them here and on the PostgreSQL of
             HOLO_TEST_POSTGRES_URL, and shows each statement whose rows, columns, tag or SQLSTATE differ.
@@ -25,6 +29,9 @@ mutate      Runs the statements of the files (sqllogictest, or JSON lines with a
             them mutants of it. It shows those that hang, end the process or get an internal error (XX000).
 calls       Calls each function and operator with arguments of some 60 kB, and shows those that take over 0.7 s for an
             answer or 3 s for an error, or fail without an SQLSTATE.
+thresholds  Runs statements on the engine as it is, and on one that takes the paths of large values, texts and results
+            for small ones too. It shows answers that differ. Without files, the statements are conversions of many
+            types, and for each seed calls of all functions and a random program.
 
   --seeds N        how many seeds to compare (default 10)
   --from N         the first seed, or the first file (default 1)
@@ -32,6 +39,7 @@ calls       Calls each function and operator with arguments of some 60 kB, and s
   --cluster        on three simulated nodes, with pauses, splits, merges and moving leases between the statements
   --seed N         draws of the mutations and arguments (default 1)
   --mutants N      of each statement (default 3)
+  --groups LIST    of thresholds: values, texts, plans, rows, writes, memory, ranges, storage (default all)
   --minutes N      begin nothing new after this time (default 5)
   --help           this text
 
@@ -55,19 +63,21 @@ function readOptions() {
       cluster: { type: "boolean", default: false },
       seed: { type: "string", default: "1" },
       mutants: { type: "string", default: "3" },
+      groups: { type: "string", default: "all" },
       minutes: { type: "string", default: "5" },
       help: { type: "boolean", default: false },
     },
   });
   const [command, ...paths] = positionals;
-  if (values.cluster && command !== "compare" && command !== "sessions") {
-    throw new WrongOption("--cluster is for compare and sessions");
+  if (values.cluster && !["compare", "sessions", "thresholds"].includes(command ?? "")) {
+    throw new WrongOption("--cluster is for compare, sessions and thresholds");
   }
   return {
     help: values.help,
     cluster: values.cluster,
     command,
     paths,
+    groups: values.groups,
     seeds: positive("seeds", values.seeds),
     from: positive("from", values.from),
     statements: positive("statements", values.statements),
@@ -140,14 +150,16 @@ async function migrations({ seeds, from, untilMs }: Options): Promise<number> {
   return failed === 0 ? 0 : 1;
 }
 
+function filesOf(paths: readonly string[]): readonly string[] {
+  return paths.flatMap((path) => (statSync(path).isDirectory() ? filesBelow(path) : [path]));
+}
+
 /** How many findings of the same place are shown. */
 const shownPerPlace = 3;
 
 async function mutate({ paths, from, seed, mutants, untilMs }: Options): Promise<number> {
   if (paths.length === 0) throw new WrongOption("mutate needs files or folders with statements");
-  const files = paths
-    .flatMap((path) => (statSync(path).isDirectory() ? filesBelow(path) : [path]))
-    .slice(from - 1);
+  const files = filesOf(paths).slice(from - 1);
   const places = new Map<string, number>();
   const onFinding = ({ kind, file, sql, why }: MutantFinding) => {
     const place = why.split("\n").slice(0, 4).join("\n");
@@ -180,6 +192,47 @@ function calls({ seed, untilMs }: Options): number {
   return slowCount === 0 ? 0 : 1;
 }
 
+function* scriptsOf({
+  paths,
+  from,
+  seeds,
+  statements,
+}: Options): Iterable<readonly [name: string, statements: readonly string[]]> {
+  for (const file of filesOf(paths).slice(from - 1)) yield [file, readStatements(file)];
+  if (paths.length > 0) return;
+  yield* valueScripts();
+  for (let seed = from; seed < from + seeds; seed++) {
+    yield [`calls of seed ${seed}`, callScript(seed)];
+    const program = new RandomProgram(seed).statements(statements);
+    yield [`program of seed ${seed}`, Array.from(program, ({ sql }) => sql)];
+  }
+}
+
+/** Of one script; later ones often follow from the first. */
+const differencesShownMax = 8;
+
+async function thresholds(options: Options): Promise<number> {
+  const comparison = new ThresholdComparison(options.groups);
+  let [count, differenceCount] = [0, 0];
+  for (const [name, statements] of scriptsOf(options)) {
+    if (performance.now() > options.untilMs) break;
+    const clusterSeed = options.cluster ? options.seed + count : undefined;
+    const differences = await comparison.differences({ statements, clusterSeed });
+    count += statements.length;
+    differenceCount += differences.length;
+    for (const { sql, expected, actual } of differences.slice(0, differencesShownMax)) {
+      let same = 0;
+      while (same < expected.length && expected[same] === actual[same]) same++;
+      const start = same === expected.length ? 0 : Math.max(0, same - 60);
+      const [ordinary, small] = [expected, actual].map((text) => text.slice(start, start + 400));
+      print(`\n${name}: ${sql}\nordinary: ${ordinary}\nsmall: ${small}`);
+    }
+  }
+  comparison.close();
+  print(`\n${count} statements, ${differenceCount} differences`);
+  return differenceCount === 0 ? 0 : 1;
+}
+
 async function main(): Promise<number> {
   const options = readOptions();
   if (options.help) {
@@ -191,7 +244,10 @@ async function main(): Promise<number> {
   if (options.command === "migrations") return migrations(options);
   if (options.command === "mutate") return mutate(options);
   if (options.command === "calls") return calls(options);
-  throw new WrongOption("say compare, sessions, migrations, mutate or calls; --help tells more");
+  if (options.command === "thresholds") return thresholds(options);
+  throw new WrongOption(
+    "say compare, sessions, migrations, mutate, calls or thresholds; --help tells more",
+  );
 }
 
 try {

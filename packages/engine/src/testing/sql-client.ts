@@ -2,6 +2,7 @@ import type { SqlError } from "#base/errors.ts";
 import { isSqlError } from "#base/errors.ts";
 import { processIdsPerNode } from "#base/ids.ts";
 import { defaultKnobValues, type KnobValues } from "#base/knobs.ts";
+import type { Steps } from "#base/steps.ts";
 import { hasLeft } from "#cluster/cluster-view.ts";
 import type { Runtime } from "#runtime/ports.ts";
 import type { SpillSpace } from "#runtime/spill-space.ts";
@@ -65,7 +66,7 @@ export class CollectingSink implements ResultSink {
     return true;
   }
 
-  prepareRow(): undefined {
+  prepareRow(_row: Row): Steps<void> | undefined {
     return undefined;
   }
 

@@ -28,6 +28,8 @@ const largerHeap = "start the node with a larger heap (NODE_OPTIONS=--max-old-sp
 
 /** From this share of a limit on, operators that can go on without their rows put them on disk. */
 const roomyFraction = 0.75;
+/** Of a statement's limit. Less is not worth a file. */
+const spilledFractionMin = 1 / 16;
 
 export interface MemoryWatches {
   /** Absent: nothing in the heap is garbage. */
@@ -240,7 +242,11 @@ export class MemoryAccount {
   shouldSpill(keptBytes: number, share = roomyFraction): boolean {
     const { queryMemoryBytesMax } = this.#knobs;
     return (
-      keptBytes > Math.min(queryMemoryBytesMax / 16, (queryMemoryBytesMax - this.#bytes) / 4) &&
+      keptBytes >
+        Math.min(
+          queryMemoryBytesMax * spilledFractionMin,
+          (queryMemoryBytesMax - this.#bytes) / 4,
+        ) &&
       (this.#bytes > queryMemoryBytesMax * share || this.#transaction.node.isTight)
     );
   }

@@ -5,6 +5,7 @@ import { schemaRecordsSpan } from "#catalog/record.ts";
 import { SimRandom } from "#runtime/sim/sim-random.ts";
 import type { Session } from "#sql/session/protocol.ts";
 import { SimCluster } from "#testing/sim-cluster.ts";
+import { openSimSpill } from "#testing/sim-spill.ts";
 import { SqlClient } from "#testing/sql-client.ts";
 import type { Subject } from "./subject.ts";
 
@@ -35,7 +36,8 @@ class ClusterSubject implements Subject {
   }
 
   async connect(nodeId: number): Promise<Session> {
-    const client = await SqlClient.onNode(this.#cluster, nodeId);
+    const { space } = await this.run(openSimSpill(this.#cluster.time));
+    const client = await SqlClient.onNode(this.#cluster, nodeId, {}, space);
     this.#clients.push(client);
     return client.connect();
   }

@@ -2,10 +2,14 @@ import { readdirSync, readFileSync, statSync } from "node:fs";
 import { join } from "node:path";
 import { gunzipSync } from "node:zlib";
 
-/** The statements of one file of a suite: sqllogictest, or JSON lines with a member `sql`. */
+/** The statements of one file of a suite: sqllogictest, JSON lines with a member `sql`, or SQL with a semicolon at the end of each. */
 export function readStatements(path: string): string[] {
   const bytes = readFileSync(path);
   const text = (path.endsWith(".gz") ? gunzipSync(bytes) : bytes).toString("utf8");
+  if (path.endsWith(".sql")) {
+    const parts = text.split(/;[ \t]*\n/).map((part) => part.replaceAll(/^\s*--.*$/gm, "").trim());
+    return parts.filter((part) => part !== "");
+  }
   if (/\.jsonl(\.gz)?$/.test(path)) {
     return text
       .split("\n")
