@@ -17,7 +17,7 @@ const help = `Usage: npm run random-sql -- compare|sessions [--seeds N] [--from 
        npm run random-sql -- migrations [--seeds N] [--from SEED]
        npm run random-sql -- mutate [--seed N] [--mutants N] [--from N] FILE|FOLDER...
        npm run random-sql -- calls [--seed N]
-       npm run random-sql -- thresholds [--groups LIST] [--seeds N] [--from SEED] [--cluster] [FILE|FOLDER...]
+       npm run random-sql -- thresholds [--groups LIST] [--seeds N] [--from SEED] [--cluster] [--parameters] [FILE|FOLDER...]
 
 compare     Makes a schema, rows, queries and changes from each seed, runs them here and on the PostgreSQL of
             HOLO_TEST_POSTGRES_URL, and shows each statement whose rows, columns, tag or SQLSTATE differ.
@@ -40,6 +40,7 @@ thresholds  Runs statements on the engine as it is, and on one that takes the pa
   --seed N         draws of the mutations and arguments (default 1)
   --mutants N      of each statement (default 3)
   --groups LIST    of thresholds: values, texts, plans, rows, writes, memory, ranges, storage (default all)
+  --parameters     for thresholds: most constants are sent as parameters
   --minutes N      begin nothing new after this time (default 5)
   --help           this text
 
@@ -63,6 +64,7 @@ function readOptions() {
       cluster: { type: "boolean", default: false },
       seed: { type: "string", default: "1" },
       mutants: { type: "string", default: "3" },
+      parameters: { type: "boolean", default: false },
       groups: { type: "string", default: "all" },
       minutes: { type: "string", default: "5" },
       help: { type: "boolean", default: false },
@@ -78,6 +80,7 @@ function readOptions() {
     command,
     paths,
     groups: values.groups,
+    parameters: values.parameters,
     seeds: positive("seeds", values.seeds),
     from: positive("from", values.from),
     statements: positive("statements", values.statements),
@@ -209,7 +212,7 @@ function* scriptsOf({
 }
 
 /** Of one script; later ones often follow from the first. */
-const differencesShownMax = 8;
+const differencesShownMax = 4;
 
 async function thresholds(options: Options): Promise<number> {
   const comparison = new ThresholdComparison(options.groups);
@@ -217,7 +220,11 @@ async function thresholds(options: Options): Promise<number> {
   for (const [name, statements] of scriptsOf(options)) {
     if (performance.now() > options.untilMs) break;
     const clusterSeed = options.cluster ? options.seed + count : undefined;
-    const differences = await comparison.differences({ statements, clusterSeed });
+    const differences = await comparison.differences({
+      statements,
+      clusterSeed,
+      hasParameters: options.parameters,
+    });
     count += statements.length;
     differenceCount += differences.length;
     for (const { sql, expected, actual } of differences.slice(0, differencesShownMax)) {

@@ -19,11 +19,14 @@ export interface Script {
   readonly statements: readonly string[];
   /** Of a simulated cluster to run it on. */
   readonly clusterSeed?: number | undefined;
+  /** Whether constants are sent as parameters, where the statement allows it. */
+  readonly hasParameters?: boolean;
 }
 
 /** Also keeps the messages of the rows, in both formats. The server makes those in another way than `CollectingSink` its texts. */
 class WireSink extends CollectingSink {
   readonly messages: string[] = [];
+  readonly remarks: string[] = [];
   readonly #session: Session;
   #encoders: readonly RowEncoder[] = [];
 
@@ -70,11 +73,46 @@ function messageOf(encoder: RowEncoder, row: Row): string {
 /** What the last COPY TO has written. A COPY FROM reads it. */
 let copied: readonly Uint8Array[] = [];
 
-async function answerTo(session: Session, sql: string): Promise<string> {
+/** Strings and plain numbers, and what only looks as if it had some. */
+const constants = /--.*|"[^"]*"|\w?'(?:[^']|'')*'|(?<![\w.$])\d+(?:\.\d+)?(?![\w.])/g;
+
+/** Sends most of its constants as parameters without types. If it cannot be prepared so, it goes as it is. */
+async function runWithParameters(session: Session, sql: string, sink: WireSink): Promise<void> {
+  const parameters: Uint8Array[] = [];
+  let count = 0;
+  const text = sql.replaceAll(constants, (constant) => {
+    if (!/^['\d]/.test(constant) || ++count % 5 === 0) return constant;
+    const value = constant.replace(/^'(.*)'$/s, "$1").replaceAll("''", "'");
+    return `$${parameters.push(Buffer.from(value))}`;
+  });
+  let isPrepared = false;
+  try {
+    await session.parse("", text, []);
+    isPrepared = true;
+    const { parameterTypeOids, columns } = session.describeStatement("");
+    sink.remarks.push(`parameters ${parameterTypeOids.join()}`);
+    if (columns !== undefined) sink.columns(columns);
+    await session.bind({ portal: "", statement: "", parameterFormats: [], parameters });
+    await session.execute("", 0, sink, true);
+    await session.sync();
+  } catch (error) {
+    session.failed();
+    await session.sync();
+    if (isPrepared || !isSqlError(error)) throw error;
+    sink.remarks.push(`not prepared: ${error.code}`);
+    await session.simpleQuery(sql, sink);
+  }
+}
+
+async function answerTo(session: Session, sql: string, hasParameters = false): Promise<string> {
   const sink = new WireSink(session);
   sink.copyInput = [...copied];
+  const isQuery = /^\s*(select|insert|update|delete|with|values)\b/im.test(sql);
   try {
-    await session.simpleQuery(sql, sink);
+    // In a block, an attempt that fails would end it.
+    if (hasParameters && isQuery && session.transactionStatus === "I")
+      await runWithParameters(session, sql, sink);
+    else await session.simpleQuery(sql, sink);
   } catch (error) {
     // The plan decides whether it is an equality or an order that a type lacks.
     if (isSqlError(error) && error.condition === "undefined_function") return error.code;
@@ -88,8 +126,9 @@ async function answerTo(session: Session, sql: string): Promise<string> {
     rows: inOrder(rows.map((row) => row.map((text) => text ?? "∅").join(" | "))),
     ...rest,
   }));
+  const { remarks, notices } = sink;
   const sent = createHash("md5").update(sink.messages.toSorted().join("")).digest("hex");
-  return JSON.stringify({ results, notices: sink.notices, copied: inOrder(sink.copied), sent });
+  return JSON.stringify({ remarks, results, notices, copied: inOrder(sink.copied), sent });
 }
 
 /** Simulated time begins on this day, and passes at another speed with other thresholds. */
@@ -113,12 +152,12 @@ async function singleNode(): Promise<Subject> {
   };
 }
 
-async function runScript({ statements, clusterSeed }: Script): Promise<void> {
+async function runScript({ statements, clusterSeed, hasParameters }: Script): Promise<void> {
   const subject = await (clusterSeed === undefined ? singleNode() : clusterSubject(clusterSeed));
   const session = await subject.connect(2);
   await subject.run(answerTo(session, "SET statement_timeout = '1min'"));
   for (const sql of statements) {
-    const answer = await subject.run(answerTo(session, sql));
+    const answer = await subject.run(answerTo(session, sql, hasParameters));
     // It has to be on its way before a statement that never ends.
     await new Promise((sent) => process.send?.(withoutPresent(answer), sent));
     if (session.transactionStatus === "I") await subject.disturb();

@@ -78,7 +78,7 @@ export class ThresholdComparison {
     const { statements } = script;
     if (statements.length === 0) return [];
     const [ordinary, small] = await Promise.all([
-      this.#ordinary.answers({ statements }),
+      this.#ordinary.answers({ ...script, clusterSeed: undefined }),
       this.#small.answers(script),
     ]);
     return statements.flatMap((sql, at) => {

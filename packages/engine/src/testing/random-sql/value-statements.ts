@@ -58,6 +58,18 @@ const samples: Readonly<Record<string, readonly string[]>> = {
   pair: [`(1,"a ""b"", c")`, "(,)"],
 };
 
+/** Some of these are rounded, padded or refused. */
+const modifiedSamples: typeof samples = {
+  "varchar(3)": ["ab", "abc  ", "é😀c"],
+  "varchar(2)": ["ab", "abc"],
+  "char(3)": ["a", "a  ", "abc "],
+  "numeric(4,1)": ["1.25", "2", "1.3"],
+  float4: ["0.1", "16777217", "2"],
+  "timestamp(0)": ["2020-02-29 10:11:12.5", "2020-02-29 10:11:13"],
+  "interval hour": ["1", "2:30"],
+  "bit(3)": ["101", "010"],
+};
+
 const setUp = [
   ...extensions.map(({ name }) => `CREATE EXTENSION IF NOT EXISTS "${name}"`),
   "CREATE TYPE mood AS ENUM ('so, so', 'good')",
@@ -105,7 +117,7 @@ const queries = [
 
 /** A script for each type. */
 export function* valueScripts(): Iterable<readonly [type: string, statements: readonly string[]]> {
-  for (const [type, literals] of Object.entries(samples)) {
+  for (const [type, literals] of Object.entries({ ...samples, ...modifiedSamples })) {
     const listType = type.startsWith("_") ? type : `${type}[]`;
     const columns = { alone: type, list: listType, nested: "holder", deep: "holder[]" };
     const definitions = Object.entries(columns).map((column) => column.join(" "));
@@ -128,8 +140,38 @@ export function* valueScripts(): Iterable<readonly [type: string, statements: re
         statements.push(text.replaceAll("#", column).replaceAll("@", columnType));
       }
     }
-    yield [type, statements];
+    yield [type, [...statements, ...listStatements(type, literals)]];
   }
+}
+
+/** Lists as ORMs write them: their items have no types of their own, or only some have. */
+function listStatements(type: string, literals: readonly string[]): readonly string[] {
+  const plain = literals.map(quoted);
+  const lists = [
+    [...plain, ...plain],
+    [...plain, "NULL"],
+    [...plain, ...plain].map((item, at) => (at === 1 ? `${item}::${type}` : item)),
+    [...literals.filter((literal) => /^-?[\d.]+$/.test(literal)), "1", "2.0", "3000000000"],
+  ];
+  return lists.flatMap((items) => {
+    const rows = items.map((item, at) => `(${at}, ${item})`).join(", ");
+    const conditions = [
+      `alone IN (${items.join(", ")})`,
+      `alone NOT IN (${items.slice(-2).join(", ")})`,
+      `alone = ANY (ARRAY[${items.join(", ")}]::${type}[])`,
+      `(id, alone) IN (${rows})`,
+      `(id, alone) IN (VALUES ${rows})`,
+      items.map((item) => `alone = ${item}`).join(" OR "),
+    ];
+    const branches = items.map((item, at) => `WHEN ${item} THEN ${at}`).join(" ");
+    return [
+      ...conditions.map((condition) => `SELECT id FROM kept WHERE ${condition}`),
+      `SELECT id, CASE alone ${branches} END FROM kept`,
+      `VALUES ${rows}`,
+      `INSERT INTO copied (alone) VALUES (${items.join("), (")}) RETURNING alone`,
+      `INSERT INTO kept (id, alone) VALUES ${rows} ON CONFLICT (id) DO UPDATE SET alone = excluded.alone RETURNING alone`,
+    ];
+  });
 }
 
 /** One is slow on purpose, and the other may give billions of rows. */
