@@ -1,3 +1,4 @@
+import { lowerAscii } from "#base/ascii-case.ts";
 import { SqlError } from "#base/errors.ts";
 import type { SourceText } from "./source-text.ts";
 import { isWord, plainString, type Token } from "./tokens.ts";
@@ -57,7 +58,7 @@ export class TokenReader {
     }
     if (!/^[\p{L}_][\p{L}\p{N}_$]*$/u.test(token.text)) return undefined;
     this.#at += 1;
-    return token.text.toLowerCase();
+    return lowerAscii(token.text);
   }
 
   /** A plain string. Undefined when none comes next. */

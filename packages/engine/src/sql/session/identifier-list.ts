@@ -1,3 +1,4 @@
+import { lowerAscii } from "#base/ascii-case.ts";
 import { SqlError } from "#base/errors.ts";
 
 /** Splits a list such as `"$user", Public` into names: quoted ones as they are, others folded. */
@@ -16,7 +17,7 @@ export function splitIdentifierList(text: string): string[] {
     const name =
       match[1]?.replaceAll('""', '"') ??
       match[2]?.replaceAll("''", "'") ??
-      (match[3] ?? "").toLowerCase();
+      lowerAscii(match[3] ?? "");
     if (name !== "") names.push(name);
     at = pattern.lastIndex;
     if (match[4] === "") break;

@@ -1,3 +1,4 @@
+import { upperAscii } from "#base/ascii-case.ts";
 import { SqlError } from "#base/errors.ts";
 import { dayNames, monthNames } from "./calendar.ts";
 import { readPattern, romanMonths, type PatternPart } from "./datetime-pattern.ts";
@@ -188,7 +189,8 @@ class FieldReader {
 
   #word(keyword: string, field: PatternField, words: readonly string[]): void {
     const here = this.#text.slice(this.#at, this.#at + 64);
-    const fitting = words.filter((word) => here.toUpperCase().startsWith(word.toUpperCase()));
+    const capitals = upperAscii(here);
+    const fitting = words.filter((word) => capitals.startsWith(word.toUpperCase()));
     const [longest] = fitting.toSorted((left, right) => right.length - left.length);
     if (longest === undefined) {
       const detail = "The given value did not match any of the allowed values for this field.";

@@ -1,3 +1,4 @@
+import { upperAscii } from "#base/ascii-case.ts";
 import { SqlError } from "#base/errors.ts";
 import { checkPatternLength } from "./number-pattern.ts";
 import { PatternMemo } from "./pattern-memo.ts";
@@ -108,7 +109,7 @@ export interface PatternPart {
 /** Keywords whose case says nothing may be written in lower case too. */
 function findKeyword(pattern: string, at: number): Keyword | undefined {
   const exact = keywords.find((word) => pattern.startsWith(word, at));
-  const folded = pattern.slice(at, at + 5).toUpperCase();
+  const folded = upperAscii(pattern.slice(at, at + 5));
   const loose = keywords.find((word) => word === word.toUpperCase() && folded.startsWith(word));
   if (exact === undefined) return loose;
   return loose !== undefined && loose.length > exact.length ? loose : exact;
@@ -142,7 +143,7 @@ function partsOf(pattern: string): readonly PatternPart[] {
       at += 2;
       continue;
     }
-    const two = pattern.slice(at, at + 2).toUpperCase();
+    const two = upperAscii(pattern.slice(at, at + 2));
     if (two === "FM" || two === "TM") {
       // Names in the language of the session are not padded either.
       fill ||= two === "FM" || (two === "TM" && /^(?:month|day)/i.test(pattern.slice(at + 2)));

@@ -1,3 +1,4 @@
+import { lowerAscii } from "#base/ascii-case.ts";
 import { SqlError } from "#base/errors.ts";
 import { arrayOf } from "./array-text.ts";
 import { oids } from "./builtin-types.ts";
@@ -16,10 +17,7 @@ function identifiersOf(source: string, isStrict: boolean): readonly string[] {
     part.lastIndex = at;
     const [whole, quoted, plain = ""] = part.exec(source) ?? [];
     if (whole === undefined || quoted === "") throw invalid();
-    names.push(
-      quoted?.replaceAll('""', '"') ??
-        plain.replaceAll(/[A-Z]+/g, (capitals) => capitals.toLowerCase()),
-    );
+    names.push(quoted?.replaceAll('""', '"') ?? lowerAscii(plain));
     at += whole.length;
     if (source[at] === ".") continue;
     if (isStrict && at < source.length) throw invalid();

@@ -46,6 +46,7 @@ import { documentTextSteps } from "./large-text.ts";
 import { oneGoPartsMax } from "./nested-steps.ts";
 import { spendPatienceOnMembers } from "./patience.ts";
 import { losePatience, patienceLeft } from "./patience.ts";
+import { completeRecord } from "./record-fields.ts";
 import {
   containsDocument,
   documentAtPath,
@@ -330,10 +331,8 @@ const converters: readonly ScalarFunction[] = [
     "row_to_json",
     [record, bool],
     json,
-    (row, pretty, context) => {
-      const line = jsonTextOf(oids.record, row, context);
-      return pretty ? prettyRecord(row, context) : line;
-    },
+    (row, pretty, context) =>
+      pretty ? prettyRecord(row, context) : jsonTextOf(oids.record, row, context),
     stable,
   ),
   polymorphic(
@@ -376,11 +375,12 @@ const objectsOfArrays: readonly ScalarFunction[] = [
 
 /** row_to_json with line feeds between the fields. */
 function prettyRecord(row: SqlRecord, context: EvalContext): string {
-  const fields = row.fields.map((field, index) => {
-    const name = row.fieldNames?.[index] ?? `f${index + 1}`;
-    return `${quoteJsonString(name)}:${jsonTextOf(row.fieldTypeOids[index] ?? 0, field, context)}`;
+  const { fields, fieldNames, fieldTypeOids } = completeRecord(row, context);
+  const members = fields.map((field, index) => {
+    const name = fieldNames?.[index] ?? `f${index + 1}`;
+    return `${quoteJsonString(name)}:${jsonTextOf(fieldTypeOids[index] ?? 0, field, context)}`;
   });
-  return `{${fields.join(",\n ")}}`;
+  return `{${members.join(",\n ")}}`;
 }
 
 /** How json_object writes: spaces around the colon, repeated keys kept. */

@@ -1,3 +1,4 @@
+import { lowerAscii } from "#base/ascii-case.ts";
 import { SqlError } from "#base/errors.ts";
 
 /** Names of catalog objects as text: splitting, folding, quoting. */
@@ -14,7 +15,7 @@ export function splitQualifiedName(text: string): string[] {
     pattern.lastIndex = at;
     const match = text.length > nameTextLengthMax ? null : pattern.exec(text);
     if (match === null) throw new SqlError("invalid_name", "invalid name syntax");
-    parts.push(match[1]?.replaceAll('""', '"') ?? (match[2] ?? "").toLowerCase());
+    parts.push(match[1]?.replaceAll('""', '"') ?? lowerAscii(match[2] ?? ""));
     if (match[3] === "") return parts;
     at += match[0].length;
   }
