@@ -31,7 +31,7 @@ export function bindColumnReference(context: BindContext, node: ColumnRef): Expr
       { position },
     );
   }
-  if (parts.at(-1) === "*") {
+  if (parts.at(-1) === "*" && "A_Star" in (node.fields?.at(-1) ?? {})) {
     // f(t.*) gets the row as one value.
     const [alias, ...others] = parts.slice(0, -1).toReversed();
     const schema = others[0];

@@ -45,7 +45,7 @@ function strong(name: string): FoundName {
 function nameOf(node: Node | undefined): FoundName | undefined {
   if (node === undefined) return undefined;
   if ("ColumnRef" in node) {
-    const last = nameParts(node.ColumnRef.fields).findLast((part) => part !== "*");
+    const last = nameParts(node.ColumnRef.fields?.filter((field) => "String" in field)).at(-1);
     return last === undefined ? undefined : strong(last);
   }
   if ("A_Indirection" in node) {

@@ -23,14 +23,14 @@ export function freeName(
     const numbered = number === 0 ? label : `${label}${number}`;
     if (numbered.length !== stem.labelLength) {
       const labelLength = numbered.length;
-      stem = { labelLength, text: fitted([table, columns, numbered]).slice(0, -labelLength) };
+      stem = { labelLength, text: fittedName([table, columns, numbered]).slice(0, -labelLength) };
     }
     if (!isTaken(stem.text + numbered)) return stem.text + numbered;
   }
 }
 
 /** A longer name could not be said: the parser would cut it to another one. */
-function fitted([table, columns, label]: NameParts): string {
+export function fittedName([table, columns, label]: NameParts): string {
   let [first, second] = [Buffer.byteLength(table), Buffer.byteLength(columns)];
   const overhead = label.length + 1 + (columns === "" ? 0 : 1);
   while (first + second + overhead > nameBytesMax) {

@@ -124,22 +124,18 @@ function sourceOf(environment: Environment, node: CopyStmt): Node {
     found.kind === "table" && found.table.columns.some(({ generated }) => generated !== undefined);
   const isWhole = attlist === undefined && !hasGenerated;
   const names = isWhole
-    ? ["*"]
+    ? undefined
     : hasGenerated
       ? columns.map(({ name }) => name)
       : nameParts(attlist);
   return { SelectStmt: selectFrom(relation, names) };
 }
 
-function selectFrom(relation: RangeVar, names: readonly string[]): SelectStmt {
+/** Without names, it is of all columns. */
+function selectFrom(relation: RangeVar, names: readonly string[] | undefined): SelectStmt {
+  const fields = names?.map((sval) => ({ String: { sval } })) ?? [{ A_Star: {} }];
   return {
-    targetList: names.map((name) => ({
-      ResTarget: {
-        val: {
-          ColumnRef: { fields: [name === "*" ? { A_Star: {} } : { String: { sval: name } }] },
-        },
-      },
-    })),
+    targetList: fields.map((field) => ({ ResTarget: { val: { ColumnRef: { fields: [field] } } } })),
     fromClause: [{ RangeVar: relation }],
     limitOption: "LIMIT_OPTION_DEFAULT",
     op: "SETOP_NONE",

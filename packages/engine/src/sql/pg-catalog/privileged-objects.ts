@@ -7,7 +7,7 @@ import { oids } from "#sql/types/builtin-types.ts";
 import type { Datum } from "#sql/types/datum.ts";
 import type { EvalContext } from "#sql/types/function.ts";
 import { shownFunctionByOid } from "#sql/types/io-functions.ts";
-import { splitQualifiedName } from "#sql/types/object-names.ts";
+import { requireRelation, splitQualifiedName } from "#sql/types/object-names.ts";
 import { findType, getType } from "#sql/types/type.ts";
 import { tablespaceOids } from "./server-rows.ts";
 import { languageOids } from "./type-rows.ts";
@@ -35,8 +35,7 @@ const relationOf = (oid: number, context: EvalContext) =>
 
 export const columns: ObjectKind = {
   privileges: ["SELECT", "INSERT", "UPDATE", "REFERENCES"],
-  find: (name, { catalog }) =>
-    catalog.findRelation(splitQualifiedName(name)) ?? missing("undefined_table", "relation", name),
+  find: (name, { catalog }) => requireRelation(name, catalog),
   exists: (oid, context) => relationOf(oid, context) !== undefined,
   ofPublic: (oid, context) => (relationOf(oid, context)?.kind === "virtual" ? ["SELECT"] : []),
 };

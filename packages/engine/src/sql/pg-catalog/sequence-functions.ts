@@ -14,8 +14,7 @@ import {
   text,
 } from "#sql/types/define.ts";
 import type { EvalContext, SqlFunction } from "#sql/types/function.ts";
-import { quoteIdentifier } from "#sql/types/object-names.ts";
-import { splitName } from "./split-name.ts";
+import { quoteIdentifier, requireRelation } from "#sql/types/object-names.ts";
 import { byExecutor } from "#sql/types/waiting-function.ts";
 
 export const sequenceFunctions: readonly SqlFunction[] = [
@@ -59,8 +58,7 @@ function serialSequence(
   context: EvalContext,
 ): string | null {
   const { snapshot } = statementContext(context);
-  const relationOid = context.catalog.findRelation(splitName(tableName));
-  const relation = relationOid === undefined ? undefined : snapshot.findRelationById(relationOid);
+  const relation = snapshot.findRelationById(requireRelation(tableName, context.catalog));
   if (relation === undefined) {
     throw new SqlError("undefined_table", `relation "${tableName}" does not exist`);
   }

@@ -1,11 +1,9 @@
-import { SqlError } from "#base/errors.ts";
 import { namesOf } from "#catalog/relations.ts";
 import { statementContext } from "#sql/execute/statement-context.ts";
 import { bool, int4, oid, scalar, text } from "#sql/types/define.ts";
 import type { EvalContext, SqlFunction } from "#sql/types/function.ts";
-import { quoteIdentifier } from "#sql/types/object-names.ts";
+import { quoteIdentifier, requireRelation } from "#sql/types/object-names.ts";
 import { firstRuleOid } from "./catalog-oids.ts";
-import { splitName } from "./split-name.ts";
 import { definitionOf } from "./view-definition.ts";
 
 const stable = { volatility: "stable" } as const;
@@ -32,14 +30,15 @@ export const viewFunctions: readonly SqlFunction[] = [
     "pg_get_viewdef",
     [text],
     text,
-    (name, context) => definition(oidOfName(name, context), false, context),
+    (name, context) => definition(requireRelation(name, context.catalog), false, context),
     stable,
   ),
   scalar(
     "pg_get_viewdef",
     [text, bool],
     text,
-    (name, isPretty, context) => definition(oidOfName(name, context), isPretty, context),
+    (name, isPretty, context) =>
+      definition(requireRelation(name, context.catalog), isPretty, context),
     stable,
   ),
   scalar("pg_get_ruledef", [oid], text, (id, context) => ruleText(id, false, context), stable),
@@ -62,10 +61,4 @@ function ruleText(id: number, isPretty: boolean, context: EvalContext): string |
 function definition(id: number, isPretty: boolean, context: EvalContext): string | null {
   const statement = statementContext(context);
   return definitionOf(statement.snapshot.findRelationById(id), isPretty, statement);
-}
-
-function oidOfName(name: string, context: EvalContext): number {
-  const id = context.catalog.findRelation(splitName(name));
-  if (id !== undefined) return id;
-  throw new SqlError("undefined_table", `relation "${name}" does not exist`);
 }

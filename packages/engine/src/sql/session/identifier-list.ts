@@ -1,5 +1,6 @@
 import { lowerAscii } from "#base/ascii-case.ts";
 import { SqlError } from "#base/errors.ts";
+import { truncateIdentifier } from "#sql/types/object-names.ts";
 
 /** Splits a list such as `"$user", Public` into names: quoted ones as they are, others folded. */
 export function splitIdentifierList(text: string): string[] {
@@ -18,7 +19,7 @@ export function splitIdentifierList(text: string): string[] {
       match[1]?.replaceAll('""', '"') ??
       match[2]?.replaceAll("''", "'") ??
       lowerAscii(match[3] ?? "");
-    if (name !== "") names.push(name);
+    if (name !== "") names.push(truncateIdentifier(name));
     at = pattern.lastIndex;
     if (match[4] === "") break;
   }

@@ -45,7 +45,7 @@ import {
   numericFromInteger,
   numericToNumber,
 } from "./numeric.ts";
-import { splitQualifiedName, truncateIdentifier } from "./object-names.ts";
+import { requireRelation, truncateIdentifier } from "./object-names.ts";
 import { parseFloat4, parseFloat8, uint4Max } from "./scalar-text.ts";
 import { formatDocument } from "./stored-jsonb.ts";
 import { firstByte, trimTrailingSpaces } from "./text-order.ts";
@@ -318,14 +318,8 @@ function objectCasts(): CastRow[] {
     relabel(oids.regoper, oids.regoperator, "implicit"),
     relabel(oids.regoperator, oids.regoper, "implicit"),
   );
-  const toRegclass = (value: string, context: EvalContext): number => {
-    const parts = splitQualifiedName(value);
-    const relation = context.catalog.findRelation(parts);
-    if (relation === undefined) {
-      throw new SqlError("undefined_table", `relation "${parts.join(".")}" does not exist`);
-    }
-    return relation;
-  };
+  const toRegclass = (value: string, context: EvalContext): number =>
+    requireRelation(value, context.catalog);
   const regclass: ArgType<number> = { oid: oids.regclass };
   rows.push(cast(text, regclass, "implicit", toRegclass));
   rows.push(cast(varchar, regclass, "implicit", toRegclass));

@@ -1,12 +1,13 @@
 import { lowerAscii } from "#base/ascii-case.ts";
 import { SqlError } from "#base/errors.ts";
+import type { CatalogLookup } from "./format-settings.ts";
 
 /** Names of catalog objects as text: splitting, folding, quoting. */
 
 /** No longer text is read as the name of an object. */
 const nameTextLengthMax = 65_536;
 
-/** Splits `a."B c".d` into folded parts. 42602 when it is not a name. */
+/** Splits `a."B c".d` into parts, folded and cut as those of a statement are. 42602 when it is not a name. */
 export function splitQualifiedName(text: string): string[] {
   const parts: string[] = [];
   const pattern = /\s*(?:"((?:[^"]|"")+)"|([^\s."]+))\s*(\.|$)/y;
@@ -15,10 +16,21 @@ export function splitQualifiedName(text: string): string[] {
     pattern.lastIndex = at;
     const match = text.length > nameTextLengthMax ? null : pattern.exec(text);
     if (match === null) throw new SqlError("invalid_name", "invalid name syntax");
-    parts.push(match[1]?.replaceAll('""', '"') ?? lowerAscii(match[2] ?? ""));
+    parts.push(truncateIdentifier(match[1]?.replaceAll('""', '"') ?? lowerAscii(match[2] ?? "")));
     if (match[3] === "") return parts;
     at += match[0].length;
   }
+}
+
+/** The oid of the relation that a text names. 42P01 when there is none, and 3F000 when its schema is missing, too. */
+export function requireRelation(text: string, catalog: CatalogLookup): number {
+  const parts = splitQualifiedName(text);
+  const relation = catalog.findRelation(parts);
+  if (relation !== undefined) return relation;
+  const schema = parts.at(-2);
+  if (schema !== undefined && schema !== "pg_temp" && catalog.findNamespace(schema) === undefined)
+    throw new SqlError("invalid_schema_name", `schema "${schema}" does not exist`);
+  throw new SqlError("undefined_table", `relation "${parts.join(".")}" does not exist`);
 }
 
 /** Words that must be quoted to stand as a name anywhere: PostgreSQL's reserved and column-name keywords. */

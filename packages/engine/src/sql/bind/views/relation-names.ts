@@ -1,3 +1,5 @@
+import { fittedName } from "#sql/bind/constraint-name.ts";
+
 /**
  * Names of the relations in sight: no query within another has a name of the outer one, so that columns of both can be
  * told apart. The outer query chooses first.
@@ -15,7 +17,8 @@ export class RelationNames {
   /** Gives the relation behind the alias of the notes this name, or one that is like it. */
   give(alias: string, wanted: string): string {
     let name = wanted;
-    for (let number = 1; this.#isTaken(name); number++) name = `${wanted}_${number}`;
+    for (let number = 1; this.#isTaken(name); number++)
+      name = fittedName([wanted, "", String(number)]);
     this.#names.set(alias, name);
     this.#taken.add(name);
     return name;

@@ -3,7 +3,7 @@ import { absent } from "#sql/types/absent-names.ts";
 import { oids } from "#sql/types/builtin-types.ts";
 import type { CatalogLookup } from "#sql/types/format-settings.ts";
 import type { NamedFunction } from "#sql/types/io-functions.ts";
-import { quoteIdentifier, splitQualifiedName } from "#sql/types/object-names.ts";
+import { quoteIdentifier, requireRelation, splitQualifiedName } from "#sql/types/object-names.ts";
 import { postgresOperators, type PostgresOperator } from "#sql/types/postgres-operators.ts";
 import { parseOid } from "#sql/types/scalar-text.ts";
 import { defineType } from "#sql/types/sql-type.ts";
@@ -64,12 +64,7 @@ export const regclass = objectType({
   oid: oids.regclass,
   arrayOid: oids.regclassArray,
   dependsOn: "schema",
-  find: (text, catalog) => {
-    const parts = splitQualifiedName(text);
-    const relation = catalog.findRelation(parts);
-    if (relation !== undefined) return relation;
-    throw new SqlError("undefined_table", `relation "${parts.join(".")}" does not exist`);
-  },
+  find: requireRelation,
   nameOf: (oid, catalog) => catalog.relationName(oid),
 });
 
