@@ -27,3 +27,11 @@ export function hasTooManyDigits(text: string): boolean {
   const digits = text.slice(first, first + digitsMax);
   return digits.length === digitsMax && !/\D/.test(digits);
 }
+
+/** As `toExponential`, but a tie goes to the even digit, as it does in C: five digits of 1234.25 are 1.2342e+3. */
+export function exponentialText(value: number, significantDigits: number): string {
+  const longer = value.toExponential(significantDigits);
+  const isTie =
+    /[02468]\.?5e/.test(longer) && value.toExponential(100).replace(/0*e/, "e") === longer;
+  return isTie ? longer.replace(/\.?5e/, "e") : value.toExponential(significantDigits - 1);
+}

@@ -1,6 +1,6 @@
 import { SqlError } from "#base/errors.ts";
 import { trimCharacters } from "./characters.ts";
-import { hasTooManyDigits, integerOfDigits } from "./digits.ts";
+import { exponentialText, hasTooManyDigits, integerOfDigits } from "./digits.ts";
 
 /**
  * PostgreSQL's numeric: an exact decimal with a display scale, or NaN, or an infinity.
@@ -208,7 +208,7 @@ export function numericFromFloat(value: number, significantDigits: number): Nume
   if (value === Infinity) return numericInfinity;
   if (value === -Infinity) return numericNegativeInfinity;
   if (value === 0) return numericZero;
-  const parsed = parseFinite(value.toExponential(significantDigits - 1));
+  const parsed = parseFinite(exponentialText(value, significantDigits));
   // %.15g drops trailing zeros, so only significant digits count towards the scale.
   return trimScale(parsed ?? numericZero);
 }

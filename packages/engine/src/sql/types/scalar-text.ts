@@ -1,7 +1,7 @@
 import { SqlError } from "#base/errors.ts";
 import { hex, uuidFromHex } from "#base/bytes.ts";
 import { bigintOf } from "#base/int64.ts";
-import { hasTooManyDigits, integerOfDigits } from "./digits.ts";
+import { exponentialText, hasTooManyDigits, integerOfDigits } from "./digits.ts";
 
 /** Input and output of the types whose text forms stand alone: numbers, bool, bytea, uuid. */
 
@@ -196,7 +196,7 @@ function specialFloat(value: number): string {
 }
 
 function trimmedExponential(value: number, significant: number): string {
-  return value.toExponential(significant - 1).replace(/\.?0*e/, "e");
+  return exponentialText(value, significant).replace(/\.?0*e/, "e");
 }
 
 /** extra_float_digits that leaves six significant digits, as C's %g. */
