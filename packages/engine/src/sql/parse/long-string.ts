@@ -1,4 +1,5 @@
 import type { ParseResult } from "libpg-query";
+import type { Steps } from "#base/steps.ts";
 import { nextLexemeAt } from "./lexeme-reader.ts";
 
 /** Shorter strings go to the grammar as they are. */
@@ -39,12 +40,12 @@ function mayContinue(text: string, end: number): boolean {
  * Puts the strings where the grammar saw empty ones; answers the places of those that it took for something else. One string may
  * stand in the tree several times: `SET (a, b) = (…)` has a copy of its right side for each column.
  */
-export function putBack(tree: ParseResult, strings: ReadonlyMap<number, string>): number[] {
-  if (strings.size === 0) return [];
+export function* putBack(tree: ParseResult, strings: ReadonlyMap<number, string>): Steps<number[]> {
   const left = new Set(strings.keys());
   // Long chains of operators nest too deep for a recursion.
   const ahead: unknown[] = [tree.stmts];
-  while (ahead.length > 0) {
+  for (let count = 1; ahead.length > 0; count++) {
+    if (count % 4_096 === 0) yield;
     const value = ahead.pop();
     if (typeof value !== "object" || value === null) continue;
     if ("A_Const" in value) {

@@ -103,7 +103,7 @@ function* parseSource(original: SourceText): Steps<readonly ParsedStatement[]> {
   const source = original.withText(plain);
   const statements: ParsedStatement[] = [];
   const tree = yield* parseText(plain, source);
-  const [misplaced] = putBack(tree, source.longStrings);
+  const [misplaced] = source.longStrings.size === 0 ? [] : yield* putBack(tree, source.longStrings);
   if (misplaced !== undefined) {
     throw new SqlError("syntax_error", "a string of this length cannot stand here", {
       position: source.position(misplaced),

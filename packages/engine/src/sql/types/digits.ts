@@ -30,8 +30,10 @@ export function hasTooManyDigits(text: string): boolean {
 
 /** As `toExponential`, but a tie goes to the even digit, as it does in C: five digits of 1234.25 are 1.2342e+3. */
 export function exponentialText(value: number, significantDigits: number): string {
-  const longer = value.toExponential(significantDigits);
-  const isTie =
-    /[02468]\.?5e/.test(longer) && value.toExponential(100).replace(/0*e/, "e") === longer;
+  // A tie is exact in at most 16 digits, so it has few binary places.
+  const longer = Number.isInteger(value * 2 ** 24) ? value.toExponential(significantDigits) : "";
+  if (!/[02468]\.?5e/.test(longer)) return value.toExponential(significantDigits - 1);
+  // oxlint-disable-next-line oxc/number-arg-out-of-range -- The limit has been 100 since ES2018.
+  const isTie = value.toExponential(100).replace(/0*e/, "e") === longer;
   return isTie ? longer.replace(/\.?5e/, "e") : value.toExponential(significantDigits - 1);
 }
