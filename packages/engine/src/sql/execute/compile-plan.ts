@@ -26,7 +26,7 @@ import { ComputedColumns } from "./computed-columns.ts";
 import { mayDouble, withCheckedParts } from "./doubling-values.ts";
 import { forgetting, withoutSteps, type Evaluator } from "./frame.ts";
 import { compileJoin } from "./join/compile-join.ts";
-import { allKeyColumns, keyColumnsOfAggregate, mayBeLongKey, withLongKeys } from "./long-keys.ts";
+import { allKeyColumns, keyColumnsOfAggregate, withLongKeys } from "./long-keys.ts";
 import { LongValuesOperator } from "./long-values-operator.ts";
 import { InsertOperator } from "./insert-operator.ts";
 import { LockRowsOperator } from "./lock-rows-operator.ts";
@@ -422,7 +422,7 @@ export class PlanCompiler implements ExpressionCompiler {
   /** Where the rows are those of a table, or of one span of it, they need not be made. */
   #columnAggregate(plan: AggregatePlan): Operator | undefined {
     const { input } = plan;
-    if (input.kind !== "scan" || keyColumnsOfAggregate(plan).some(mayBeLongKey)) return undefined;
+    if (input.kind !== "scan") return undefined;
     const reading = { isUnchecked: this.#uncheckedScans.has(input) };
     const scan =
       ColumnScan.of(input, this.expression, reading) ??

@@ -4,7 +4,7 @@ import type { AggregatePlan } from "#sql/bind/query-plan.ts";
 import { SqlArray, type Datum, type Row } from "#sql/types/datum.ts";
 import { decodedItemsMax, itemsInSteps } from "#sql/types/stored-array.ts";
 import { getType } from "#sql/types/type.ts";
-import type { Blocks } from "./columns/block.ts";
+import type { Blocks, SelectedRows } from "./columns/block.ts";
 import { datumAt, type Column } from "./columns/column.ts";
 import type { Selection } from "./columns/selection.ts";
 import type { Frame } from "./frame.ts";
@@ -28,7 +28,10 @@ export function keyColumnsOf(keys: readonly Expression[], use: KeyColumn["use"])
   );
 }
 
-export function keyColumnsOfAggregate({ groups, aggregates }: AggregatePlan): KeyColumn[] {
+export function keyColumnsOfAggregate({
+  groups,
+  aggregates,
+}: Pick<AggregatePlan, "groups" | "aggregates">): KeyColumn[] {
   const hashed = aggregates.flatMap(({ distinct, args }) => (distinct ? args : []));
   const ordered = aggregates.flatMap(({ fn, args, orderBy }) => [
     ...(fn.name === "min" || fn.name === "max" ? args : []),
@@ -79,21 +82,27 @@ export function withLongKeys(input: Operator, keys: readonly KeyColumn[]): Opera
   };
 }
 
-/** A stored column makes a new datum whenever it is asked, so one with a long value is replaced by its datums. */
-async function* passBlocksOn(blocks: Blocks, keys: readonly KeyColumn[], { pacer }: Frame): Blocks {
-  for await (const { block, selection } of blocks) {
-    let { columns } = block;
-    for (const key of keys) {
-      const column = columns[key.slot];
-      if (column === undefined || !mayHaveLong(column, selection)) continue;
-      const datums = new Array<Datum>(block.rowCount).fill(null);
-      for (const row of selection.rows.subarray(0, selection.count))
-        datums[row] = datumAt(column, row);
-      await inSteps(prepare(datums, key), pacer);
-      columns = columns.with(key.slot, { kind: "datums", datums });
-    }
-    yield { block: columns === block.columns ? block : { ...block, columns }, selection };
+async function* passBlocksOn(blocks: Blocks, keys: readonly KeyColumn[], frame: Frame): Blocks {
+  for await (const rows of blocks) yield await blockWithLongKeys(rows, keys, frame);
+}
+
+/** The same rows. A stored column makes a new datum whenever it is asked, so one with a long value is replaced by its datums. */
+export async function blockWithLongKeys(
+  { block, selection }: SelectedRows,
+  keys: readonly KeyColumn[],
+  { pacer }: Frame,
+): Promise<SelectedRows> {
+  let { columns } = block;
+  for (const key of keys) {
+    const column = columns[key.slot];
+    if (column === undefined || !mayHaveLong(column, selection)) continue;
+    const datums = new Array<Datum>(block.rowCount).fill(null);
+    for (const row of selection.rows.subarray(0, selection.count))
+      datums[row] = datumAt(column, row);
+    await inSteps(prepare(datums, key), pacer);
+    columns = columns.with(key.slot, { kind: "datums", datums });
   }
+  return { block: columns === block.columns ? block : { ...block, columns }, selection };
 }
 
 function mayHaveLong(column: Column, { rows, count }: Selection): boolean {

@@ -1,4 +1,10 @@
 import { assert } from "#base/assert.ts";
+import {
+  blockWithLongKeys,
+  keyColumnsOfAggregate,
+  mayBeLongKey,
+  type KeyColumn,
+} from "#sql/execute/long-keys.ts";
 import type { Row } from "#sql/types/datum.ts";
 import type { PartialStates } from "#sql/execute/aggregate/group-states.ts";
 import type { Frame } from "#sql/execute/frame.ts";
@@ -14,6 +20,7 @@ export class BlockGrouping {
   readonly keys: RowTable;
   readonly states: readonly AggregateColumn[];
   readonly #slots: readonly number[];
+  readonly #mayBeLong: readonly KeyColumn[];
   readonly #cache: KeyCache;
   readonly #groupBytes: number;
   /** By the place of a row in its block. */
@@ -30,6 +37,10 @@ export class BlockGrouping {
     this.keys = new RowTable(key);
     this.#cache = new KeyCache(key.columns);
     this.#slots = slots;
+    this.#mayBeLong = [
+      ...slots.map((slot): KeyColumn => ({ slot, typeOid: columns.typeOidAt(slot), use: "hash" })),
+      ...keyColumnsOfAggregate({ groups: [], aggregates: aggregates.map(({ call }) => call) }),
+    ].filter(mayBeLongKey);
     this.states = aggregates.map((aggregate) => new AggregateColumn(aggregate));
     this.#groupBytes = this.states.reduce((sum, { states }) => sum + states.groupBytes, 0);
   }
@@ -45,7 +56,9 @@ export class BlockGrouping {
   }
 
   /** Returns the memory that this has taken, for the caller to count. */
-  async add({ block, selection }: SelectedRows, frame: Frame): Promise<number> {
+  async add(rows: SelectedRows, frame: Frame): Promise<number> {
+    const { block, selection } =
+      this.#mayBeLong.length === 0 ? rows : await blockWithLongKeys(rows, this.#mayBeLong, frame);
     if (this.#groupOf.length < block.rowCount) this.#groupOf = new Uint32Array(block.rowCount);
     if (this.#slots.length === 0) this.groupFor([]);
     else this.#findGroups(block, selection);
