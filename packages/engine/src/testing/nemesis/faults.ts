@@ -135,6 +135,8 @@ export class Nemesis {
       await Promise.allSettled(all);
     }
     this.#heal();
+    // A fault may have refused each attempt so far, and a drained node never says that it is ready.
+    await this.#operator.undrain(() => this.#wellMachine(), 40);
   }
 
   #end(): void {
@@ -160,9 +162,8 @@ export class Nemesis {
     return kinds.filter((kind) => !this.counts.has(kind));
   }
 
-  /** Undrains what is still drained, waits until every lost node is out of the cluster, and ends the upgrade. */
+  /** Waits until every lost node is out of the cluster, and ends the upgrade. */
   async settle(): Promise<void> {
-    await this.#operator.undrain(() => this.#wellMachine(), 20);
     await this.#folders.settle();
     await this.#releases?.finish();
   }
