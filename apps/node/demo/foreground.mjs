@@ -100,7 +100,8 @@ function cluster(command, options) {
   const child = spawn(
     process.execPath,
     [join(import.meta.dirname, "cluster.mjs"), command, ...options],
-    { stdio: ["ignore", "inherit", "inherit"] },
+    // A second Ctrl-C must not end the stop, which would leave the nodes running.
+    { stdio: ["ignore", "inherit", "inherit"], detached: command === "stop" },
   );
   const ended = new Promise((done, fail) => {
     child.on("error", fail);
