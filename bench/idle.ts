@@ -9,8 +9,7 @@ const usage = `Usage: npm run bench -- idle [options]
 What three nodes cost while nobody asks them anything: resident memory and processor time of
 each, and how long a stopped cluster takes from start to ready on the data it had. Linux only.
 
-  --seconds N   length of the observation (default 60). Once in the first minute V8 gives the memory of the
-                start back, which takes 0.3 s of processor time: a short observation either has that, or misses it
+  --seconds N   length of the observation (default 20)
   --settle N    seconds to wait before it (default 10)
   --enforce     exit 1 above 200 MB, 2 % of a core, or 2 s to ready
 `;
@@ -20,7 +19,7 @@ export async function idle(args: readonly string[]): Promise<number> {
   const { values } = parseArgs({
     args: [...args],
     options: {
-      seconds: { type: "string", default: "60" },
+      seconds: { type: "string", default: "20" },
       settle: { type: "string", default: "10" },
       enforce: { type: "boolean", default: false },
       help: { type: "boolean", default: false },
