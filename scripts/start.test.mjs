@@ -89,8 +89,12 @@ test.each([[[]], [["--help"]], [["status"]]])(
   },
 );
 
-test("nodes that are still starting end with the command that starts them", async () => {
+test.each([
+  ["one Ctrl-C", false],
+  ["Ctrl-C again and again", true],
+])("nodes that are still starting end with their command after %s", async (_, isRepeated) => {
   writeFileSync(join(folder, "node.mjs"), node);
+  rmSync(join(folder, "told"), { force: true });
   const env = { ...process.env, ...(await freePorts()), CLUSTER_DIR: folder };
   // Held as by a node that is just ending: gone once somebody has seen it.
   const holder = createServer((socket) => {
@@ -102,6 +106,8 @@ test("nodes that are still starting end with the command that starts them", asyn
     cwd: root,
     env: { ...env, HOLO_FUSION_BIN: join(folder, "node.mjs") },
     stdio: "ignore",
+    // A terminal signals a whole group of processes.
+    detached: true,
   });
   const ended = once(demo, "exit");
   try {
@@ -110,6 +116,10 @@ test("nodes that are still starting end with the command that starts them", asyn
       await sleep(20);
     }
     demo.kill("SIGINT");
+    while (isRepeated && demo.exitCode === null && demo.signalCode === null) {
+      process.kill(-demo.pid, "SIGINT");
+      await sleep(20);
+    }
     expect(await ended).toEqual([0, null]);
     expect(told("ended")).toEqual(told("runs"));
   } finally {

@@ -25,8 +25,8 @@ sessions    The same for two clients on two nodes, which mix settings, schema ch
             prepared statements. It shows the first difference of a seed, after all statements before it.
 migrations  Changes the schema of a simulated cluster while clients write at all isolation levels. It shows lost
             writes, wrong reads, indexes and constraints that do not fit the rows, hangs and unexpected errors.
-mutate      Runs the statements of the files (sqllogictest, or JSON lines with a member "sql"), and before each of
-            them mutants of it. It shows those that hang, end the process or get an internal error (XX000).
+mutate      Runs the statements of the files (.sql, sqllogictest, or JSON lines with a member "sql"), and before each
+            of them mutants of it. It shows those that hang, end the process or get an internal error (XX000).
 calls       Calls each function and operator with arguments of some 60 kB, and shows those that take over 0.7 s for an
             answer or 3 s for an error, or fail without an SQLSTATE.
 thresholds  Runs statements on the engine as it is, and on one that takes the paths of large values, texts and results

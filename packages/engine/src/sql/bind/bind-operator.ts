@@ -194,12 +194,10 @@ function bindIn(context: BindContext, node: A_Expr, symbol: string): Expression 
     );
     return { kind: negated ? "and" : "or", args: comparisons, result: boolType, position };
   }
-  const equals = booleanOperator(environment, {
-    symbol: "=",
-    left: arg.result.type.oid,
-    right: commonOid,
-    position,
-  });
+  const compared = { left: arg.result.type.oid, right: commonOid, position };
+  // An error names the operator that the statement stands for.
+  if (negated) booleanOperator(environment, { symbol, ...compared });
+  const equals = booleanOperator(environment, { symbol: "=", ...compared });
   const itemOid = equals.argTypes[1] ?? commonOid;
   return {
     kind: "in",

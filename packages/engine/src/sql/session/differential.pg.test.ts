@@ -1,4 +1,5 @@
 import * as fs from "node:fs";
+import { fileURLToPath } from "node:url";
 import { expect, test } from "vitest";
 import { simRuntime } from "#runtime/sim/sim-runtime.ts";
 import { MemoryKv } from "#testing/memory-kv.ts";
@@ -8,6 +9,7 @@ import { StatementOracle } from "#testing/statement-oracle.ts";
 import { oracleUrl } from "#testing/postgres-oracle.ts";
 import { RandomComparisons } from "#testing/random-comparisons.ts";
 import { RandomPatterns } from "#testing/random-patterns.ts";
+import { readStatements } from "#testing/random-sql/suite-statements.ts";
 import { RandomStatements } from "#testing/random-statements.ts";
 import { runDescribedText, runText, SqlClient } from "#testing/sql-client.ts";
 import { sampled } from "#testing/sampled.ts";
@@ -48,11 +50,8 @@ test.skipIf(oracleUrl === undefined).for(eachWay(fs.readdirSync(directory)))(
   async ([file, keyLayout]) => {
     const pair = await openPair(file.replace(".sql", "").replaceAll("-", "_"), keyLayout);
     try {
-      const script = fs.readFileSync(new URL(file, directory), "utf8");
-      for (const part of script.split(/;[ \t]*\n/)) {
-        const text = part.replaceAll(/^\s*--.*$/gm, "").trim();
-        if (text !== "") await compare(pair, text);
-      }
+      const path = fileURLToPath(new URL(file, directory));
+      for (const text of readStatements(path)) await compare(pair, text);
     } finally {
       await pair.close();
     }

@@ -115,7 +115,7 @@ async function answerTo(session: Session, sql: string, hasParameters = false): P
     else await session.simpleQuery(sql, sink);
   } catch (error) {
     // The plan decides whether it is an equality or an order that a type lacks.
-    if (isSqlError(error) && error.condition === "undefined_function") return error.code;
+    if (isSqlError(error) && error.message.startsWith("could not identify an")) return error.code;
     // The grammar quotes what it has seen in the place of a long string or list.
     if (isSqlError(error)) return JSON.stringify(plainError(error)).replace(/near .*?",/, "");
     return `internal error: ${error instanceof Error ? error.stack : String(error)}`;
