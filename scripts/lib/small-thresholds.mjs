@@ -73,6 +73,7 @@ const groups = {
     "sql/optimise/plain-conditions.ts": { listedMin: 2 },
     "sql/optimise/presort.ts": { valuesMin: 1, gainFactorMin: 0 },
     "sql/optimise/push-filters.ts": { fewConditionsMax: 1 },
+    "sql/optimise/wide-joins.ts": { spentMin: 1, wholeShare: 0, earlyStopFactor: 1 },
     "sql/optimise/wrong-guesses.ts": { wholeRowsMin: 1 },
     "sql/session/planned-query.ts": { manyRows: 1, fallbackGainMin: 0 },
   },

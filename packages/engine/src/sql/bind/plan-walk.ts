@@ -2,6 +2,7 @@ import type { AggregateCall, Expression, FrameBound, SortKey, WindowCall } from 
 import { mapList } from "./map-list.ts";
 import type {
   Assignment,
+  JoinPlan,
   KeyBound,
   KeyConstraint,
   ModifyPlan,
@@ -44,6 +45,7 @@ export function mapInputs(plan: QueryPlan, map: (input: QueryPlan) => QueryPlan)
       return input === plan.input ? plan : { ...plan, input };
     }
     case "join":
+      return mapJoinInputs(plan, map, map);
     case "setOperation": {
       const left = map(plan.left);
       const right = map(plan.right);
@@ -69,6 +71,18 @@ export function mapInputs(plan: QueryPlan, map: (input: QueryPlan) => QueryPlan)
       return source === plan.modify.source ? plan : { ...plan, modify: { ...plan.modify, source } };
     }
   }
+}
+
+function mapJoinInputs(
+  join: JoinPlan,
+  map: (input: QueryPlan) => QueryPlan,
+  mapRight: (input: QueryPlan) => QueryPlan,
+): JoinPlan {
+  const left = map(join.left);
+  const right = mapRight(join.right);
+  const wide = join.wide && { ...join.wide, right: map(join.wide.right) };
+  const isSame = left === join.left && right === join.right && wide?.right === join.wide?.right;
+  return isSame ? join : { ...join, left, right, ...(wide && { wide }) };
 }
 
 /** Direct inputs, left before right. */
@@ -110,12 +124,10 @@ export function mapPlanExpressions(
   map: ExpressionMapping,
 ): QueryPlan {
   const own = mapOwnExpressions(plan, (expression) => map(expression, nesting));
-  if (own.kind === "join" && pushesLeftRow(own)) {
-    const left = mapPlanExpressions(own.left, nesting, map);
-    const right = mapPlanExpressions(own.right, nesting + 1, map);
-    return left === own.left && right === own.right ? own : { ...own, left, right };
-  }
-  return mapInputs(own, (input) => mapPlanExpressions(input, nesting, map));
+  const mapInput = (input: QueryPlan): QueryPlan => mapPlanExpressions(input, nesting, map);
+  return own.kind === "join" && pushesLeftRow(own)
+    ? mapJoinInputs(own, mapInput, (right) => mapPlanExpressions(right, nesting + 1, map))
+    : mapInputs(own, mapInput);
 }
 
 /** Maps the expressions of this node alone, whichever row they are over. */
@@ -179,15 +191,9 @@ export function mapOwnExpressions(
       return items === plan.items ? plan : { ...plan, items };
     }
     case "join": {
-      const condition = mapOptional(plan.condition);
-      const keys = mapList(plan.keys, (key) => {
-        const left = map(key.left);
-        const right = map(key.right);
-        return left === key.left && right === key.right ? key : { left, right };
-      });
-      return condition === plan.condition && keys === plan.keys
-        ? plan
-        : { ...plan, condition, keys };
+      const own = mapMatching(plan, map);
+      const wide = plan.wide && mapMatching(plan.wide, map);
+      return wide === plan.wide ? own : { ...own, wide };
     }
     case "aggregate": {
       const groups = mapList(plan.groups, map);
@@ -235,6 +241,19 @@ export function mapOwnExpressions(
       return modify === plan.modify ? plan : { ...plan, modify };
     }
   }
+}
+
+function mapMatching<Join extends Pick<JoinPlan, "keys" | "condition">>(
+  join: Join,
+  map: (expression: Expression) => Expression,
+): Join {
+  const condition = join.condition && map(join.condition);
+  const keys = mapList(join.keys, (key) => {
+    const left = map(key.left);
+    const right = map(key.right);
+    return left === key.left && right === key.right ? key : { left, right };
+  });
+  return condition === join.condition && keys === join.keys ? join : { ...join, condition, keys };
 }
 
 export function mapSortKeys(

@@ -196,6 +196,17 @@ export interface JoinPlan extends Node {
   readonly keys: readonly { readonly left: Expression; readonly right: Expression }[];
   /** It stands in for a sort: matches must come left row by left row, which a hash join on disk has to see to. */
   readonly keepsOrder?: true;
+  /** Only where the right side runs for each left row. */
+  readonly wide?: WideJoin | undefined;
+}
+
+/**
+ * A hash join with the same rows, which takes over once so many left rows have been joined in the other way.
+ *
+ * Invariant: it reads no table, WITH query, parameter or outer column that the join does not read without it. So `inputsOf` leaves it out.
+ */
+export interface WideJoin extends Pick<JoinPlan, "right" | "keys" | "condition"> {
+  readonly rowsMin: number;
 }
 
 /**

@@ -111,7 +111,7 @@ export function compileRepeatedArraySet(
   };
 }
 
-function isMembership({ left, array, operator, quantifier }: ArrayComparison): boolean {
+export function isMembership({ left, array, operator, quantifier }: ArrayComparison): boolean {
   const [leftOid, itemOid] = [left.result.type.oid, array.result.type.elementOid];
   const areAlike = leftOid === itemOid || (isInteger(leftOid) && isInteger(itemOid));
   return areAlike && operator.name === (quantifier === "any" ? "=" : "<>");
@@ -173,7 +173,7 @@ function isConstant(expression: Expression): boolean {
 }
 
 /** Made of constants and parameters alone. */
-function isFixed(expression: Expression): boolean {
+export function isFixed(expression: Expression): boolean {
   switch (expression.kind) {
     case "constant":
     case "parameter":

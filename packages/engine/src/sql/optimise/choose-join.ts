@@ -14,6 +14,7 @@ import { failsOften, hasSubquery, readsOnly } from "./expression-facts.ts";
 import { fromRight, joinKey } from "./join-keys.ts";
 import type { JoinKey } from "./join-keys.ts";
 import { shiftOuter } from "./shift-outer.ts";
+import { withWideJoin } from "./wide-joins.ts";
 import { typeOfColumn } from "#sql/bind/type-ref.ts";
 
 /** For tables without statistics: the cost of one read by key, in rows of a scan. */
@@ -70,7 +71,16 @@ export function chooseJoin(
     return driven(right) ?? { ...join, right };
   }
   const lookup = asLookup(join, keys, rest);
-  if (lookup !== undefined && isLookupCheaper(join, lookup, estimator, demand)) return lookup;
+  if (lookup !== undefined && isLookupCheaper(join, lookup, estimator, demand)) {
+    const { right } = join;
+    if (right.kind !== "scan" || estimator.tableRows(right.table) === undefined) return lookup;
+    return widened(
+      lookup,
+      { ...join, right: chooseScan(right, estimator, fullDemand) },
+      estimator,
+      demand,
+    );
+  }
   const inCatalog = asCatalogLookup(join, keys, rest, estimator);
   if (inCatalog !== undefined) return { ...inCatalog, right: choose(inCatalog.right, whole) };
   const right = choose(join.right, whole);
@@ -78,13 +88,7 @@ export function chooseJoin(
     join.type === "inner" ? lookingLeft({ ...join, right }, estimator) : undefined;
   const byRuns = fromTheRight ?? driven(right);
   if (byRuns !== undefined) return byRuns;
-  const hash: JoinPlan = {
-    ...join,
-    right,
-    algorithm: "hash",
-    keys: keys.map((key) => ({ left: key.left, right: key.right })),
-    condition: allOf(rest),
-  };
+  const hash = asHash({ ...join, right }, keys, rest);
   // The right side is kept in memory; the other way round when the left is clearly smaller.
   const type = mirrored[join.type];
   const rightRows = estimator.rows(right);
@@ -92,6 +96,23 @@ export function chooseJoin(
   const isWorthIt = type === "inner" || mayLoseOrder;
   const isSmallerLeft = estimator.rows(join.left) * 2 < rightRows;
   return type !== undefined && isWorthIt && isSmallerLeft ? swapped({ ...hash, type }) : hash;
+}
+
+function asHash(join: JoinPlan, keys: readonly JoinKey[], rest: readonly Expression[]): JoinPlan {
+  const sides = keys.map(({ left, right }) => ({ left, right }));
+  return { ...join, algorithm: "hash", keys: sides, condition: allOf(rest) };
+}
+
+/** `whole` is the same join with all its conditions, and with paths to read its right side once. */
+function widened(
+  narrow: JoinPlan,
+  whole: JoinPlan,
+  estimator: RowEstimator,
+  demand: Demand,
+): JoinPlan {
+  const { keys, rest } = keysOf(whole);
+  if (keys.length === 0 || demand.isWriting) return narrow;
+  return withWideJoin(narrow, asHash(whole, keys, rest), estimator, demand);
 }
 
 /** Only the right side of a join can be looked into. */
@@ -128,13 +149,14 @@ function asDriven(
     const costToBeat = planCost(chosen.right, estimator) + work;
     const driving = { estimator, replan, runs: leftRows, costToBeat };
     const join = drivenJoin({ ...written, left: chosen.left }, driving);
-    if (join !== undefined) return join;
+    if (join !== undefined) return widened(join, { ...written, ...chosen }, estimator, demand);
   }
   if (!mayTurn) return undefined;
   const project = swapped({ ...written, right: chosen.right });
   const costToBeat = planCost(chosen.left, estimator) * share + work;
   const input = drivenJoin(project.input, { estimator, replan, runs: rightRows, costToBeat });
-  return input && { ...project, input };
+  const whole = { ...project.input, right: chosen.left };
+  return input && { ...project, input: widened(input, whole, estimator, demand) };
 }
 
 function isInnerJoin(plan: QueryPlan): boolean {

@@ -15,7 +15,7 @@ import { cost, manyRowsMin, readCost } from "./read-cost.ts";
 import { shiftOuterPlan } from "./shift-outer.ts";
 
 /** Of starting a plan once more, beside its reads. */
-const runCost = 100;
+export const runCost = 100;
 
 /** Left rows that were underestimated cost more this way than any other, so it has to promise a clear gain. */
 const gainFactorMin = 3;

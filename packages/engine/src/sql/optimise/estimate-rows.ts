@@ -5,6 +5,7 @@ import {
   type TableStatistics,
 } from "#catalog/statistics.ts";
 import type { Expression } from "#sql/bind/expression.ts";
+import { pushesLeftRow } from "#sql/bind/plan-walk.ts";
 import type {
   FunctionScanPlan,
   JoinPlan,
@@ -22,6 +23,7 @@ import {
   type KeysEstimate,
   givesBounds,
 } from "./estimate-keys.ts";
+import { hasKeyIn } from "./idle-joins.ts";
 import { predicateOf } from "./index-conditions.ts";
 import { joinKey } from "./join-keys.ts";
 import { knownItems, knownValue, type KnownRun } from "./known-values.ts";
@@ -41,7 +43,12 @@ const guess = {
   groupShare: 0.1,
   distinctShare: 0.5,
   matchedShare: 0.5,
+  /** Who asks for the rows without a match expects some. */
+  unmatchedShareMin: 0.01,
 } as const;
+
+/** Keys that cover more of a table than this are taken to be spread over all of it. */
+const usedShareMax = 0.25;
 
 export interface EstimatorContext extends KnownRun {
   readonly statistics: StatisticsSource;
@@ -50,7 +57,11 @@ export interface EstimatorContext extends KnownRun {
 /** The column of a table that a slot has its values from. */
 interface Origin {
   readonly scan: ScanPlan;
+  /** In the row of the scan. */
+  readonly slot: number;
   readonly shares: ValueShares;
+  /** How often the scan runs, on the right side of joins that look rows up. */
+  readonly runs: number;
 }
 
 /** The keys of one side of a join. */
@@ -63,6 +74,17 @@ interface SideKeys {
   readonly isOfOneTable: boolean;
   /** Each row of that table may have its own. */
   readonly mayBeUnique: boolean;
+  /** An index says that each has. */
+  readonly isUnique: boolean;
+  /** Where the key is one column. */
+  readonly only: Origin | undefined;
+}
+
+interface Matches {
+  /** Pairs of rows. */
+  readonly matched: number;
+  /** Of the left rows, those that are in a pair. */
+  readonly matchedShare: number;
 }
 
 /** How many rows a plan gives, roughly. It asks for the statistics of a table only when it has use for them. */
@@ -201,10 +223,7 @@ export class RowEstimator {
 
   #joinRows(join: JoinPlan): number {
     const [left, right] = [this.rows(join.left), this.rows(join.right)];
-    const { matched, matchedShare } =
-      join.algorithm === "lookup" || join.isLateral
-        ? this.#matchesOfEach(join)
-        : this.#matchesByKeys(join);
+    const { matched, matchedShare } = this.#matches(join);
     switch (join.type) {
       case "semi":
         return left * matchedShare;
@@ -221,8 +240,31 @@ export class RowEstimator {
     }
   }
 
+  #matches(join: JoinPlan): Matches {
+    return pushesLeftRow(join) ? this.#matchesOfEach(join) : this.#matchesByKeys(join);
+  }
+
+  /** Of the rows of a plan, those in which an outer join has left the slot null for want of a match. */
+  #unmatchedShare(plan: QueryPlan, slot: number): number {
+    if (plan.kind === "filter") return this.#unmatchedShare(plan.input, slot);
+    if (plan.kind === "project") {
+      const source = plan.expressions[slot];
+      return source?.kind === "column" ? this.#unmatchedShare(plan.input, source.slot) : 0;
+    }
+    if (plan.kind !== "join") return 0;
+    const width = plan.left.columns.length;
+    const isLeft = slot < width;
+    if (plan.type !== "full" && plan.type !== (isLeft ? "right" : "left")) {
+      return this.#unmatchedShare(isLeft ? plan.left : plan.right, isLeft ? slot : slot - width);
+    }
+    const { matched, matchedShare } = this.#matches(plan);
+    const kept = this.rows(isLeft ? plan.right : plan.left);
+    const unmatched = isLeft ? kept - Math.min(kept, matched) : kept * (1 - matchedShare);
+    return Math.max(guess.unmatchedShareMin, unmatched / this.rows(plan));
+  }
+
   /** Where the right side runs for each left row. */
-  #matchesOfEach(join: JoinPlan): { readonly matched: number; readonly matchedShare: number } {
+  #matchesOfEach(join: JoinPlan): Matches {
     const { left, right } = join;
     const isKnown = right.kind !== "scan" || this.tableRows(right.table) !== undefined;
     const each = isKnown ? this.#rows(right) * this.#otherShare(conjunctsOf(join.condition)) : 1;
@@ -230,7 +272,7 @@ export class RowEstimator {
   }
 
   /** The side with fewer different keys is taken to have none that the other lacks. */
-  #matchesByKeys(join: JoinPlan): { readonly matched: number; readonly matchedShare: number } {
+  #matchesByKeys(join: JoinPlan): Matches {
     const [left, right] = [this.rows(join.left), this.rows(join.right)];
     const keys = [...join.keys];
     const rest: Expression[] = [];
@@ -251,11 +293,26 @@ export class RowEstimator {
       const matched = pairs * this.#otherShare(rest.filter((one) => !isEquality(one)));
       return { matched, matchedShare: guess.matchedShare };
     }
-    const distinct = distinctInBoth(ofLeft, ofRight);
+    const distinct = distinctInBoth(ofLeft, ofRight) * this.#usedShare(ofLeft, ofRight);
     const share = (ofLeft?.presentShare ?? 1) * this.#otherShare(rest);
     const matched = (left * right * share * (ofRight?.presentShare ?? 1)) / distinct;
     const found = Math.min(right, ofRight?.distinct ?? right);
     return { matched, matchedShare: share * Math.min(1, found / distinct) };
+  }
+
+  /**
+   * A calendar has two centuries, and the sales refer to five years of it. Who picks days from it picks among those, so of the keys
+   * of the side with more, only this share counts.
+   */
+  #usedShare(one: SideKeys | undefined, other: SideKeys | undefined): number {
+    if (one?.only === undefined || other?.only === undefined) return 1;
+    const [fewer, more] =
+      one.distinct < other.distinct ? [one.only, other.only] : [other.only, one.only];
+    const pickedShare = this.rows(more.scan) / more.shares.tableRows;
+    const referredShare = fewer.shares.distinct / more.shares.distinct;
+    if (Math.max(pickedShare, referredShare) > usedShareMax) return 1;
+    const share = Math.max(pickedShare, referredShare, more.shares.within(fewer.shares));
+    return share > usedShareMax ? 1 : share;
   }
 
   #otherShare(conditions: readonly Expression[]): number {
@@ -270,7 +327,19 @@ export class RowEstimator {
     const distinctInOne = Math.max(...origins.map(({ shares }) => shares.distinct));
     const isOfOneTable = origins.every(({ scan }) => scan === origins[0]?.scan);
     const mayBeUnique = isOfOneTable && origins.every(({ shares }) => distinct >= shares.tableRows);
-    return { distinct, presentShare, distinctInOne, isOfOneTable, mayBeUnique };
+    const isUnique =
+      mayBeUnique &&
+      origins[0] !== undefined &&
+      hasKeyIn(origins[0].scan, new Set(origins.map(({ slot }) => slot)));
+    return {
+      distinct,
+      presentShare,
+      distinctInOne,
+      isOfOneTable,
+      mayBeUnique,
+      isUnique,
+      only: origins.length === 1 ? origins[0] : undefined,
+    };
   }
 
   /** How many different rows the slots have; undefined if that is not known. */
@@ -278,10 +347,10 @@ export class RowEstimator {
     const origins = this.#originsOf(plan, slots);
     if (origins === undefined) return undefined;
     const rows = this.rows(plan);
-    const left = (scan: ScanPlan, distinct: number): number => {
+    const left = ({ scan, runs }: Origin, distinct: number): number => {
       const all = this.tableRows(scan.table) ?? guess.tableRows;
       // A value is gone only if all of its rows are.
-      return distinct * (1 - (1 - Math.min(1, this.rows(scan) / all)) ** (all / distinct));
+      return distinct * (1 - (1 - Math.min(1, (runs * this.rows(scan)) / all)) ** (all / distinct));
     };
     return Math.min(rows, combinations(origins, left));
   }
@@ -301,7 +370,7 @@ export class RowEstimator {
     switch (plan.kind) {
       case "scan": {
         const shares = this.#sharesOf(plan.table, plan.columnIds[slot]);
-        return shares && { scan: plan, shares };
+        return shares && { scan: plan, slot, shares, runs: 1 };
       }
       case "project":
       case "aggregate": {
@@ -317,9 +386,10 @@ export class RowEstimator {
         return slot < plan.input.columns.length ? this.#originOf(plan.input, slot) : undefined;
       case "join": {
         const width = plan.left.columns.length;
-        return slot < width
-          ? this.#originOf(plan.left, slot)
-          : this.#originOf(plan.right, slot - width);
+        if (slot < width) return this.#originOf(plan.left, slot);
+        const origin = this.#originOf(plan.right, slot - width);
+        if (origin === undefined || !pushesLeftRow(plan)) return origin;
+        return { ...origin, runs: origin.runs * this.rows(plan.left) };
       }
       default:
         return undefined;
@@ -329,6 +399,7 @@ export class RowEstimator {
   #selectivity(condition: Expression | undefined, input: QueryPlan): number {
     const columns = {
       sharesOf: (slot: number) => this.#originOf(input, slot)?.shares,
+      unmatchedShareOf: (slot: number) => this.#unmatchedShare(input, slot),
       typeOf: (slot: number) => input.columns[slot]?.type.oid,
     };
     return selectivity(condition, columns, this.#context);
@@ -370,7 +441,7 @@ export class RowEstimator {
 function distinctInBoth(one: SideKeys | undefined, other: SideKeys | undefined): number {
   if (one === undefined || other === undefined) return Math.max(1, (one ?? other)?.distinct ?? 1);
   const [fewer, more] = one.distinct < other.distinct ? [one, other] : [other, one];
-  return fewer.mayBeUnique && more.isOfOneTable
+  return fewer.mayBeUnique && more.isOfOneTable && !more.isUnique
     ? Math.max(fewer.distinct, more.distinctInOne)
     : more.distinct;
 }
@@ -378,11 +449,13 @@ function distinctInBoth(one: SideKeys | undefined, other: SideKeys | undefined):
 /** Of the values of several columns. One table has no more than it has rows; `left` says how many of those remain. */
 function combinations(
   origins: readonly Origin[],
-  left: (scan: ScanPlan, distinct: number) => number,
+  left: (origin: Origin, distinct: number) => number,
 ): number {
-  const byScan = new Map<ScanPlan, number>();
-  for (const { scan, shares } of origins) {
-    byScan.set(scan, Math.min(shares.tableRows, (byScan.get(scan) ?? 1) * shares.distinct));
+  const byScan = new Map<ScanPlan, readonly [Origin, number]>();
+  for (const origin of origins) {
+    const { scan, shares } = origin;
+    const before = byScan.get(scan)?.[1] ?? 1;
+    byScan.set(scan, [origin, Math.min(shares.tableRows, before * shares.distinct)]);
   }
-  return [...byScan].reduce((all, [scan, distinct]) => all * left(scan, distinct), 1);
+  return [...byScan.values()].reduce((all, one) => all * left(...one), 1);
 }

@@ -54,7 +54,8 @@ function isUniqueIn(plan: QueryPlan, slots: ReadonlySet<number>): boolean {
   }
 }
 
-function hasKeyIn({ table, columnIds }: ScanPlan, slots: ReadonlySet<number>): boolean {
+/** Whether the slots have all columns of a unique index. */
+export function hasKeyIn({ table, columnIds }: ScanPlan, slots: ReadonlySet<number>): boolean {
   return indexesOf(table).some(
     (index) =>
       index.unique &&

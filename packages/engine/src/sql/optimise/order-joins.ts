@@ -1,20 +1,29 @@
+import { assert } from "#base/assert.ts";
 import type { Expression, SortKey } from "#sql/bind/expression.ts";
-import { mapColumns } from "#sql/bind/expression-walk.ts";
 import { mapInputs } from "#sql/bind/plan-walk.ts";
 import type { JoinPlan, LimitPlan, QueryPlan } from "#sql/bind/query-plan.ts";
 import { joinCost, sideCost } from "./choose-join.ts";
 import { cost } from "./read-cost.ts";
-import { allOf, conjunctsOf } from "./conjuncts.ts";
+import { allOf } from "./conjuncts.ts";
 import { keysBelow, provideOrder } from "./elide-sorts.ts";
 import type { RowEstimator } from "./estimate-rows.ts";
 import { readsOnly, visitSlots } from "./expression-facts.ts";
+import {
+  clusterOf,
+  isClusterJoin,
+  moveSlots,
+  tiedOrder,
+  withLeaves,
+  type Leaf,
+  type PostponedJoin,
+} from "./join-cluster.ts";
 import { joinKey } from "./join-keys.ts";
 import { boolType, typeOfColumn } from "#sql/bind/type-ref.ts";
 
-/** Clusters larger than this keep the order in which they were written. */
-const leavesMax = 12;
+/** Larger clusters keep the order in which they were written, as far as that ties each member to those before it. */
+const leavesMax = { withStatistics: 24, without: 12 } as const;
 
-/** In larger ones, only the member with the fewest rows is tried as the first. */
+/** In larger ones, only the members with the fewest and the most rows are tried as the first. */
 const triedLeavesMax = 8;
 
 /** A later member comes first only if that costs no more than this share, so that near ties keep the written order. */
@@ -30,13 +39,6 @@ interface Page {
   readonly key: SortKey | undefined;
 }
 
-/** One input of a cluster of inner joins. */
-interface Leaf {
-  readonly plan: QueryPlan;
-  /** Its first slot in the row of the cluster as written. */
-  readonly offset: number;
-}
-
 /**
  * Joins the members of each cluster of inner joins greedily: after the first, always the one that keeps the result
  * smallest, those tied by equalities before those that are not. The first is the one that gives fewest rows; where
@@ -46,16 +48,23 @@ export function orderJoins(plan: QueryPlan, estimator: RowEstimator, page?: Page
   if (!isClusterJoin(plan)) {
     return mapInputs(plan, (input) => orderJoins(input, estimator, pageOf(input, plan, page)));
   }
-  const leaves: Leaf[] = [];
-  const conditions: Expression[] = [];
-  collect(plan, 0, leaves, conditions, estimator);
-  if (leaves.length > leavesMax) return rebuildAsWritten(plan, estimator);
-  if (!conditions.some(isLongJunction)) {
-    return restore(plan, bestOrder(leaves, conditions, estimator, page));
+  const cluster = clusterOf(plan, estimator, (member) => orderJoins(member, estimator));
+  const { leaves, conditions, postponed } = cluster;
+  const finish = (joined: Joined): QueryPlan =>
+    restore(plan, postponed.reduce(withLeftJoin, joined));
+  const isLarge =
+    leaves.length > leavesMax.withStatistics ||
+    (leaves.length > leavesMax.without && !hasStatistics(leaves, estimator));
+  if (isLarge) {
+    const order = tiedOrder(cluster);
+    return postponed.length === 0 && order.every((leaf, at) => leaf === leaves[at])
+      ? withLeaves(plan, leaves.values())
+      : finish(inOrder(order, conditions, estimator));
   }
+  if (!conditions.some(isLongJunction))
+    return finish(bestOrder(leaves, conditions, estimator, page));
   const short = conditions.map((one) => (isLongJunction(one) ? standIn(one) : one));
-  const { order } = bestOrder(leaves, short, estimator, page);
-  return restore(plan, inOrder(order, conditions, estimator));
+  return finish(inOrder(bestOrder(leaves, short, estimator, page).order, conditions, estimator));
 }
 
 function isLongJunction(condition: Expression): boolean {
@@ -93,39 +102,17 @@ function pageOf(input: QueryPlan, plan: QueryPlan, page: Page | undefined): Page
   }
 }
 
-function isClusterJoin(plan: QueryPlan): plan is JoinPlan {
-  return plan.kind === "join" && plan.type === "inner" && !plan.isLateral;
-}
-
-function rebuildAsWritten(plan: JoinPlan, estimator: RowEstimator): QueryPlan {
-  return mapInputs(plan, (input) =>
-    isClusterJoin(input) ? rebuildAsWritten(input, estimator) : orderJoins(input, estimator),
+function hasStatistics(leaves: readonly Leaf[], estimator: RowEstimator): boolean {
+  return leaves.some(
+    ({ plan }) => plan.kind === "scan" && estimator.tableRows(plan.table) !== undefined,
   );
-}
-
-function collect(
-  plan: QueryPlan,
-  offset: number,
-  leaves: Leaf[],
-  conditions: Expression[],
-  estimator: RowEstimator,
-): void {
-  if (!isClusterJoin(plan)) {
-    leaves.push({ plan: orderJoins(plan, estimator), offset });
-    return;
-  }
-  collect(plan.left, offset, leaves, conditions, estimator);
-  collect(plan.right, offset + plan.left.columns.length, leaves, conditions, estimator);
-  for (const condition of conjunctsOf(plan.condition)) {
-    conditions.push(moveSlots(condition, (slot) => slot + offset));
-  }
 }
 
 /** What has been joined so far, and where each slot of the written row stands in it. */
 interface Joined {
   readonly plan: QueryPlan;
   readonly places: ReadonlyMap<number, number>;
-  readonly order: readonly [Leaf, ...Leaf[]];
+  readonly order: readonly Leaf[];
 }
 
 function bestOrder(
@@ -134,22 +121,19 @@ function bestOrder(
   estimator: RowEstimator,
   page: Page | undefined,
 ): Joined {
-  const hasStatistics = leaves.some(
-    ({ plan }) => plan.kind === "scan" && estimator.tableRows(plan.table) !== undefined,
-  );
-  if (!hasStatistics || leaves.length > triedLeavesMax) {
-    const smallest = leaves.reduce((best, leaf) =>
-      estimator.rows(leaf.plan) < estimator.rows(best.plan) ? leaf : best,
-    );
-    return greedy(smallest, leaves, conditions, estimator);
-  }
+  const withMost = (measure: (plan: QueryPlan) => number): Leaf =>
+    leaves.reduce((best, leaf) => (measure(leaf.plan) > measure(best.plan) ? leaf : best));
+  const smallest = withMost((plan) => -estimator.rows(plan));
+  if (!hasStatistics(leaves, estimator)) return greedy(smallest, leaves, conditions, estimator);
+  const firsts =
+    leaves.length > triedLeavesMax ? [smallest, withMost((plan) => estimator.rows(plan))] : leaves;
   const members = new Set(leaves.map(({ plan }) => plan));
   const costOf = (plan: QueryPlan): number => {
     if (members.has(plan) || plan.kind !== "join") return sideCost(plan, estimator);
     const below = costOf(plan.left) + (members.has(plan.right) ? 0 : costOf(plan.right));
     return below + joinCost(plan, estimator) + estimator.rows(plan) * cost.probe;
   };
-  return leaves
+  return firsts
     .map((first) => greedy(first, leaves, conditions, estimator))
     .map((joined) => ({ joined, cost: costOf(joined.plan) * readShare(joined, page, estimator) }))
     .reduce((best, order) => (order.cost < best.cost * costShareMax ? order : best)).joined;
@@ -196,10 +180,11 @@ function greedy(
 }
 
 function inOrder(
-  [first, ...rest]: Joined["order"],
+  [first, ...rest]: readonly Leaf[],
   conditions: readonly Expression[],
   estimator: RowEstimator,
 ): Joined {
+  assert(first !== undefined, "a join has members");
   let open = conditions;
   let joined = start(first);
   for (const leaf of rest) {
@@ -263,6 +248,19 @@ function joinWith(
   };
 }
 
+function withLeftJoin(joined: Joined, { join, offset }: PostponedJoin): Joined {
+  const { plan: left } = joined;
+  const places = new Map(joined.places);
+  const rightOffset = offset + join.left.columns.length;
+  join.right.columns.forEach((_, slot) =>
+    places.set(rightOffset + slot, left.columns.length + slot),
+  );
+  const condition =
+    join.condition && moveSlots(join.condition, (slot) => places.get(offset + slot) ?? slot);
+  const columns = [...left.columns, ...join.right.columns];
+  return { ...joined, places, plan: { ...join, left, condition, columns } };
+}
+
 /** A projection that puts the slots back where they were, unless they never moved. */
 function restore(written: JoinPlan, joined: Joined): QueryPlan {
   const isSame = written.columns.every((_, slot) => joined.places.get(slot) === slot);
@@ -278,12 +276,4 @@ function restore(written: JoinPlan, joined: Joined): QueryPlan {
     })),
     columns: written.columns,
   };
-}
-
-function moveSlots(expression: Expression, place: (slot: number) => number): Expression {
-  return mapColumns(expression, ({ slot, expression: mention }) => {
-    if (mention.kind !== "column" && mention.kind !== "outer") return undefined;
-    const { name, table, result, position } = mention;
-    return { kind: "column", slot: place(slot), name, table, result, position };
-  });
 }

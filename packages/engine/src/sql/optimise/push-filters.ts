@@ -9,12 +9,12 @@ import {
   failsOften,
   isTooDeepToRepeat,
   readsOnly,
-  rejectsNulls,
   sizeOf,
   visitSlots,
 } from "./expression-facts.ts";
 import { impliedByAlternatives } from "./implied-by-alternatives.ts";
 import { shiftOuter } from "./shift-outer.ts";
+import { simplifiedType, simplifyBelow } from "./simplify-outer-joins.ts";
 
 /** Mentions of columns that a condition may gain by repeating expressions. Through `a + a AS a` they double at each level. */
 const repeatedColumnsMax = 64;
@@ -270,12 +270,14 @@ function throughJoin(join: JoinPlan, given: readonly Expression[], effort: Effor
       left.push(...carriedConditions(ofBoth, both, isLeft));
     }
   }
+  const leftSide = leftMayVanish ? simplifyBelow(join.left, both, 0) : join.left;
+  const rightSide = rightMayVanish ? simplifyBelow(join.right, both, width) : join.right;
   return filtered(
     {
       ...join,
       type,
-      left: push(join.left, left, effort),
-      right: push(join.right, right, effort),
+      left: push(leftSide, left, effort),
+      right: push(rightSide, right, effort),
       condition: allOf(both),
     },
     above,
@@ -286,28 +288,4 @@ function asColumn(mention: Expression, slot: number): Expression | undefined {
   if (mention.kind !== "column" && mention.kind !== "outer") return undefined;
   const { name, table, result, position } = mention;
   return { kind: "column", slot, name, table, result, position };
-}
-
-/** The join that gives the same rows once the conditions have dropped those with added nulls. */
-function simplifiedType(
-  type: JoinPlan["type"],
-  conditions: readonly Expression[],
-  sides: {
-    readonly isLeft: (slot: number) => boolean;
-    readonly isRight: (slot: number) => boolean;
-  },
-): JoinPlan["type"] {
-  if (type !== "left" && type !== "right" && type !== "full") return type;
-  const dropsNullLeft = conditions.some((condition) => rejectsNulls(condition, sides.isLeft));
-  const dropsNullRight = conditions.some((condition) => rejectsNulls(condition, sides.isRight));
-  switch (type) {
-    case "left":
-      return dropsNullRight ? "inner" : "left";
-    case "right":
-      return dropsNullLeft ? "inner" : "right";
-    case "full":
-      if (dropsNullLeft && dropsNullRight) return "inner";
-      if (dropsNullRight) return "right";
-      return dropsNullLeft ? "left" : "full";
-  }
 }

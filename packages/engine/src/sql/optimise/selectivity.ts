@@ -13,6 +13,7 @@ export const guessedShare = {
   equality: 0.005,
   range: 1 / 3,
   bothBounds: 0.05,
+  nulls: 0.01,
   otherCondition: 0.25,
 } as const;
 
@@ -26,6 +27,8 @@ const lookedUpItemsMax = 1_000;
 export interface KnownColumns {
   /** Undefined: no statistics tell of the slot. */
   sharesOf(slot: number): ValueShares | undefined;
+  /** The share of rows in which an outer join has made it null. */
+  unmatchedShareOf(slot: number): number;
   typeOf(slot: number): number | undefined;
 }
 
@@ -59,6 +62,12 @@ export function selectivity(
     }
     const slot = onlySlot(one);
     const shares = slot === undefined ? undefined : columns.sharesOf(slot);
+    if (one.kind === "nullTest" && slot !== undefined && slotOf(one.arg) === slot) {
+      const own = shares?.nulls ?? guessedShare.nulls;
+      const nulls = own + (1 - own) * columns.unmatchedShareOf(slot);
+      share *= one.negated ? 1 - nulls : nulls;
+      continue;
+    }
     const comparisons = shares?.hasValues === true ? closeComparisons(one, parts) : [];
     if (shares === undefined || comparisons.length === 0) {
       share *= (shares && testedShare(one, shares, run)) ?? ofParts(one, columns, run);
@@ -182,9 +191,6 @@ function testedShare(
   shares: ValueShares,
   run: KnownRun,
 ): number | undefined {
-  if (condition.kind === "nullTest" && slotOf(condition.arg) !== undefined) {
-    return condition.negated ? 1 - shares.nulls : shares.nulls;
-  }
   if (!shares.hasValues) return undefined;
   if (condition.kind === "in" && condition.negated && slotOf(condition.arg) !== undefined) {
     const isAlike = condition.arg.kind === "column";
@@ -217,7 +223,7 @@ function guessOf(condition: Expression): number {
     case "in":
       return condition.negated ? 0.9 : Math.min(1, guessedShare.equality * condition.items.length);
     case "nullTest":
-      return condition.negated ? 0.99 : 0.01;
+      return condition.negated ? 1 - guessedShare.nulls : guessedShare.nulls;
     case "call":
       return ["<", "<=", ">", ">="].includes(condition.fn.name)
         ? guessedShare.range

@@ -1,9 +1,10 @@
+import { once } from "#base/once.ts";
 import { indexesOf } from "#catalog/descriptor.ts";
 import type { AggregateCall, Expression, Subquery } from "#sql/bind/expression.ts";
 import { mapChildren, mapColumns } from "#sql/bind/expression-walk.ts";
 import { visitOuterColumns, visitOuterOfExpression } from "#sql/bind/outer-columns.ts";
 import { filtered, slotOf } from "#sql/bind/plan-steps.ts";
-import { mapInputs, mapOwnExpressions } from "#sql/bind/plan-walk.ts";
+import { inputsOf, mapInputs, mapOwnExpressions } from "#sql/bind/plan-walk.ts";
 import type {
   AggregatePlan,
   FilterPlan,
@@ -31,6 +32,9 @@ const indexedRunCostRows = 40;
 /** Of the inner rows. Beyond it, to group them all in columns takes less time than to search for these. */
 const foundShareMax = 1 / 2;
 
+/** So often an EXISTS may go through a large table: it ends at its first row, and OR may spare it. */
+const scansMax = 10;
+
 /** Each join copies the row once more. */
 const joinsMax = 16;
 
@@ -57,12 +61,15 @@ export function unnestAggregates(
   const width = mapped.input.columns.length;
   let { input } = mapped;
   let joinCount = 0;
-  let rows: number | undefined;
-  const hasManyRows = (): boolean => (rows ??= evaluatedRows(mapped, estimator)) >= manyRowsMin;
+  const rows = once(() => evaluatedRows(mapped, estimator));
+  const hasManyRows = (): boolean => rows() >= manyRowsMin;
   const joinFor = (subquery: Subquery): Joined | undefined => {
     const shape = groupedShape(subquery, context);
     if (shape === undefined) return hasManyRows() ? joinRow(input, subquery) : undefined;
-    if (subquery.mode === "exists" && !hasManyRows()) return undefined;
+    if (subquery.mode === "exists" && !hasManyRows()) {
+      const scansMuch = mayReadLargeTable(shape.input, estimator) && !isIndexed(shape);
+      if (!scansMuch || rows() <= scansMax) return undefined;
+    }
     return isWorthIt(input, shape, estimator) ? joinGroups(input, subquery, shape) : undefined;
   };
   /** `isGuarded`: the expression is not computed for every row. */
@@ -313,17 +320,8 @@ function isWorthIt(
   const outerRows = estimator.rows(outer);
   const innerRows = estimator.rows(input);
   const scan = input.kind === "filter" ? input.input : input;
-  const isIndexed =
-    scan.kind === "scan" &&
-    keys.some(
-      ({ inner }) =>
-        inner.kind === "column" &&
-        indexesOf(scan.table).some(
-          ({ columnIds, predicate }) =>
-            predicate === undefined && columnIds[0] === scan.columnIds[inner.slot],
-        ),
-    );
-  if (!isIndexed) return outerRows * innerRows > 2 * (outerRows + innerRows);
+  if (scan.kind !== "scan" || !isIndexed({ keys, input }))
+    return outerRows * innerRows > 2 * (outerRows + innerRows);
   const searches = outerRows * Math.min(indexedRunCostRows, innerRows);
   if (searches > 2 * (outerRows + innerRows)) return true;
   if (innerRows < manyRowsMin) return false;
@@ -332,11 +330,42 @@ function isWorthIt(
   const groups = estimator.rows({ kind: "distinct", input, on, columns: input.columns });
   const foundRows = (outerRows * innerRows) / Math.max(1, groups);
   return (
-    scan.kind === "scan" &&
     estimator.tableRows(scan.table) !== undefined &&
     foundRows >= manyRowsMin &&
     foundRows > foundShareMax * innerRows
   );
+}
+
+function mayReadLargeTable(plan: QueryPlan, estimator: RowEstimator): boolean {
+  if (plan.kind === "scan") return (estimator.tableRows(plan.table) ?? Infinity) >= manyRowsMin;
+  return inputsOf(plan).some((input) => mayReadLargeTable(input, estimator));
+}
+
+/** Whether an index finds the rows for one outer row. */
+function isIndexed({ keys, input }: CorrelatedRows): boolean {
+  return keys.some(({ inner }) => inner.kind === "column" && leadsIndex(input, inner.slot));
+}
+
+function leadsIndex(plan: QueryPlan, slot: number): boolean {
+  switch (plan.kind) {
+    case "scan":
+      return indexesOf(plan.table).some(
+        ({ columnIds, predicate }) =>
+          predicate === undefined && columnIds[0] === plan.columnIds[slot],
+      );
+    case "filter":
+      return leadsIndex(plan.input, slot);
+    case "project": {
+      const source = plan.expressions[slot];
+      return source?.kind === "column" && leadsIndex(plan.input, source.slot);
+    }
+    case "join": {
+      const width = plan.left.columns.length;
+      return slot < width ? leadsIndex(plan.left, slot) : leadsIndex(plan.right, slot - width);
+    }
+    default:
+      return false;
+  }
 }
 
 function planMentionsOuterRow(plan: QueryPlan): boolean {

@@ -20,6 +20,7 @@ export class ValueShares {
   readonly #column: ColumnStatistics;
   /** Of the rows whose value is neither null nor a common one. */
   readonly #otherShare: number;
+  readonly #within = new Map<ValueShares, number>();
 
   constructor(column: ColumnStatistics, tableRows: number) {
     this.#column = column;
@@ -67,6 +68,22 @@ export class ValueShares {
     const to = upper === undefined ? 1 : this.#place(upper.value);
     const others = Math.max((to - from) * this.#otherShare, this.#ofOtherValue);
     return this.#commonWhere(isWithin) + others;
+  }
+
+  /** Those from the least to the greatest value of another column; all, if that has another type. */
+  within(other: ValueShares): number {
+    let share = this.#within.get(other);
+    if (share === undefined) {
+      const { typeOid, bounds, commonValues } = other.#column;
+      const known = typeOid === this.#column.typeOid ? [...bounds, ...commonValues] : [];
+      const [least, greatest] = [0, -1].map((at) => known.sort(comparatorFor(typeOid)).at(at));
+      share =
+        least === undefined || greatest === undefined
+          ? 1
+          : this.between({ value: least, inclusive: true }, { value: greatest, inclusive: true });
+      this.#within.set(other, share);
+    }
+    return share;
   }
 
   /** For any condition, by trying it on the values that are known. `guess` is for where these are too few. */

@@ -43,8 +43,13 @@ export interface ExplainChild {
   readonly node: ExplainNode;
 }
 
-export function* describePlan(plan: QueryPlan, options: ExplainOptions): Steps<ExplainNode> {
-  const describer = new PlanDescriber(options, countRelations(plan) > 1);
+/** The second way of a join is shown only where it `hasRun`. */
+export function* describePlan(
+  plan: QueryPlan,
+  options: ExplainOptions,
+  hasRun: (node: QueryPlan) => boolean,
+): Steps<ExplainNode> {
+  const describer = new PlanDescriber(options, countRelations(plan) > 1, hasRun);
   yield* describer.writeParts(plan);
   return describer.node(plan);
 }
@@ -55,9 +60,15 @@ class PlanDescriber {
   readonly #hasSeveralRelations: boolean;
   /** The texts of the parts of large expressions. */
   readonly #written = new Map<Expression, string>();
+  readonly #hasRun: (node: QueryPlan) => boolean;
   #subplanCount = 0;
 
-  constructor(options: ExplainOptions, hasSeveralRelations: boolean) {
+  constructor(
+    options: ExplainOptions,
+    hasSeveralRelations: boolean,
+    hasRun: (node: QueryPlan) => boolean,
+  ) {
+    this.#hasRun = hasRun;
     this.#options = options;
     this.#hasSeveralRelations = hasSeveralRelations;
   }
@@ -469,10 +480,14 @@ class PlanDescriber {
     if (plan.condition !== undefined) {
       details.push({ name: "Join Filter", value: this.#show(plan.condition) });
     }
-    return this.#make(plan, title, title, [plan.left, plan.right], {
+    const join = this.#make(plan, title, title, [plan.left, plan.right], {
       details,
       facts: { "Join Type": kind === "" ? "Inner" : kind },
     });
+    const { wide } = plan;
+    if (wide === undefined || !this.#hasRun(wide.right)) return join;
+    const hashed = { label: `Hashed after ${wide.rowsMin} rows`, node: this.node(wide.right) };
+    return { ...join, children: [...join.children, hashed] };
   }
 
   /** Plans of subqueries in the node's expressions, each under its own label. */

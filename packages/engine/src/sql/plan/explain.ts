@@ -54,7 +54,11 @@ export function* explain(
   figures: { readonly run: ExplainRun | undefined; readonly estimate: RowEstimate },
   context?: InputContext,
 ): Steps<readonly string[]> {
-  const described = yield* describePlan(plan, options);
+  const described = yield* describePlan(
+    plan,
+    options,
+    (node) => figures.run?.actuals.has(node) === true,
+  );
   yield;
   const root = context === undefined ? described : withTypeNames(described, context);
   yield;

@@ -36,6 +36,16 @@ const tables = [
   "ANALYZE facts, kinds, parts",
 ];
 
+const listTests = [
+  "IN (1, 2, 8, 100)",
+  "IN (-3, NULL, 9007199254740993)",
+  "NOT IN (1, 2, 4503599627370496)",
+  "NOT IN (1, NULL)",
+  "= ANY ('{{1, 2}, {NULL, 8}}'::int8[])",
+  "<> ALL ('{-3, 2}'::int2[])",
+  "<> ALL ('{}'::int[])",
+  "<> ALL (NULL::int[])",
+];
 const symbols = ["=", "<>", "<", "<=", ">", ">="];
 
 /** Expressions over the columns of some of these tables. None fails. */
@@ -94,7 +104,8 @@ class Expressions {
       // PostgreSQL 15 does not sort the groups of a CUBE by a column that WHERE has fixed.
       () => `'c1 ' ${symbol} ${this.column(symbol === "=" ? "t" : "ct")}`,
       () => `${this.column("u")} ${symbol} md5('${random.integer(50)}')::uuid`,
-      () => `${this.column("sib")} IN (1, 2, 8, 100)`,
+      () => `${this.column("sib")} ${random.pick(listTests)}`,
+      () => `${this.column("d")} ${random.pick(["", "NOT "])}IN ('1999-11-02', 'infinity')`,
       () => `${this.column()} IS ${random.pick(["", "NOT "])}NULL`,
     ])();
   }

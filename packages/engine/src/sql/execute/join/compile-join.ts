@@ -14,63 +14,80 @@ import type { Operator, RowMaker } from "#sql/execute/operator.ts";
 import { RowKey } from "#sql/execute/row-table.ts";
 import { ScanOperator } from "#sql/execute/scan-operator.ts";
 import { mayPlanRunAhead } from "#sql/execute/waves.ts";
-import { isInteger } from "#sql/types/builtin-types.ts";
+import { isInteger, oids } from "#sql/types/builtin-types.ts";
 import type { BlockJoin } from "./block-probe.ts";
-import { HashJoinOperator } from "./hash-join-operator.ts";
+import { HashJoinOperator, type HashKeys } from "./hash-join-operator.ts";
 import {
   LateralJoinOperator,
   LookupJoinOperator,
   NestedLoopOperator,
   type JoinParts,
 } from "./join-operator.ts";
+import { WideningJoinOperator, type JoinOf } from "./widening-join-operator.ts";
 
 export function compileJoin(plan: JoinPlan, compiler: PlanCompiler): Operator {
-  const condition = plan.condition && compiler.expression(plan.condition);
   const isHash = plan.algorithm === "hash";
   const left = isHash ? compiler.wholeInput(plan.left) : compiler.operator(plan.left);
-  const widths = {
-    leftWidth: plan.left.columns.length,
-    rightWidth: plan.right.columns.length,
-  };
+  const join = joinOf(plan, compiler);
+  const { wide } = plan;
+  if (wide === undefined) return join(left);
+  const hash = once(() => hashJoinOf({ ...plan, ...wide }, compiler));
+  return new WideningJoinOperator(left, {
+    narrow: join,
+    wide: (rest) => hash()(rest),
+    rowsMin: wide.rowsMin,
+  });
+}
+
+function joinOf(plan: JoinPlan, compiler: PlanCompiler): JoinOf {
+  if (plan.algorithm === "hash") return hashJoinOf(plan, compiler);
+  const partsOf = compileCommonParts(plan, compiler);
   const goesInWaves = once(() => mayPlanRunAhead(plan.right));
   if (plan.algorithm === "lookup") {
     assert(plan.right.kind === "scan", "a lookup join reads an index");
     const scan = new ScanOperator(plan.right, compiler.expression);
-    const parts: JoinParts = { type: plan.type, left, right: scan, condition, ...widths };
+    if (scan.isPointLookup) return (left) => new LookupJoinOperator(partsOf(left, scan), scan);
     // An index that may hold many rows for one key is read once per left row.
-    return scan.isPointLookup
-      ? new LookupJoinOperator(parts, scan)
-      : new LateralJoinOperator(
-          { ...parts, right: new MeasuredOperator(plan.right, scan) },
-          goesInWaves,
-        );
+    const measured = new MeasuredOperator(plan.right, scan);
+    return (left) => new LateralJoinOperator(partsOf(left, measured), goesInWaves);
   }
   const lateral = plan.isLateral ? lateralLookup(plan.right, compiler) : undefined;
   if (lateral !== undefined) {
     const { scan, output } = lateral;
-    const parts: JoinParts = { type: plan.type, left, right: scan, condition, ...widths };
-    return new LookupJoinOperator(parts, scan, output);
+    return (left) => new LookupJoinOperator(partsOf(left, scan), scan, output);
   }
-  const right = isHash ? compiler.drainedInput(plan.right) : compiler.operator(plan.right);
-  const parts: JoinParts = { type: plan.type, left, right, condition, ...widths };
-  if (plan.isLateral) return new LateralJoinOperator(parts, goesInWaves);
-  if (plan.algorithm === "nestedLoop") return new NestedLoopOperator(parts);
+  const right = compiler.operator(plan.right);
+  return plan.isLateral
+    ? (left) => new LateralJoinOperator(partsOf(left, right), goesInWaves)
+    : (left) => new NestedLoopOperator(partsOf(left, right));
+}
+
+function hashJoinOf(plan: JoinPlan, compiler: PlanCompiler): JoinOf {
+  const partsOf = compileCommonParts(plan, compiler);
   const key = new RowKey(plan.keys.map((one) => one.left.result.type.oid));
   const leftKeys = plan.keys.map((one) => one.left);
   const rightKeys = plan.keys.map((one) => one.right);
-  const hashed: JoinParts = {
-    ...parts,
-    left: withLongKeys(left, keyColumnsOf(leftKeys, "hash")),
-    right: withLongKeys(right, keyColumnsOf(rightKeys, "hash")),
-  };
-  return new HashJoinOperator(hashed, {
+  const right = withLongKeys(compiler.drainedInput(plan.right), keyColumnsOf(rightKeys, "hash"));
+  const keys: HashKeys = {
     left: compiler.maker(leftKeys),
     right: compiler.maker(rightKeys),
     key,
     rightBlockKeys: compileBlockMaker(rightKeys, compiler.expression),
     overBlocks: blockJoin(plan, key, compiler.expression),
     keepsOrder: plan.keepsOrder === true,
-  });
+  };
+  const leftColumns = keyColumnsOf(leftKeys, "hash");
+  return (left) => new HashJoinOperator(partsOf(withLongKeys(left, leftColumns), right), keys);
+}
+
+function compileCommonParts(
+  plan: JoinPlan,
+  compiler: PlanCompiler,
+): (left: Operator, right: Operator) => JoinParts {
+  const { type } = plan;
+  const condition = plan.condition && compiler.expression(plan.condition);
+  const [leftWidth, rightWidth] = [plan.left.columns.length, plan.right.columns.length];
+  return (left, right) => ({ type, left, right, condition, leftWidth, rightWidth });
 }
 
 /** If a subquery looks rows up by whole keys, one request can do so for many left rows. */
@@ -96,7 +113,9 @@ function blockJoin(
     type,
     key,
     leftKeys: compileBlockMaker(leftKeys, compile),
-    integerKeys: leftKeys.flatMap(({ result }, at) => (isInteger(result.type.oid) ? at : [])),
+    integerKeys: leftKeys.flatMap(({ result }, at) =>
+      isInteger(result.type.oid) || result.type.oid === oids.date ? at : [],
+    ),
     condition: condition && compileColumnFilter(condition, compile),
   };
 }

@@ -96,6 +96,11 @@ export class HashJoinOperator implements Operator {
     return (type !== "semi" && type !== "anti") || condition !== undefined;
   }
 
+  /** Without a right row, there is then no need to read the left side. */
+  get #needsMatch(): boolean {
+    return this.#parts.type === "inner" || this.#parts.type === "semi";
+  }
+
   #newRightRows(frame: Frame): RightRows {
     const width = this.#needsRightRows ? this.#parts.rightWidth : undefined;
     return new RightRows(this.#keys.key, width, frame);
@@ -136,6 +141,7 @@ export class HashJoinOperator implements Operator {
         if (pause !== undefined) await pause;
       }
       if (divided === undefined) {
+        if (kept.keys.size === 0 && this.#needsMatch) return;
         yield* probeBlocks?.(kept) ?? this.#probe(left, kept, frame);
         yield* this.#unmatched(kept, frame);
       } else if (keepsOrder && depth === 0) {

@@ -169,7 +169,7 @@ function differences(
   return { values, nulls: nullsOfBoth(one, other), scale };
 }
 
-function exactNumber(limit: Datum): number | undefined {
+export function exactNumber(limit: Datum): number | undefined {
   if (typeof limit === "number") return Number.isNaN(limit) ? undefined : limit;
   return typeof limit === "bigint" && BigInt(Number(limit)) === limit ? Number(limit) : undefined;
 }

@@ -5,6 +5,7 @@ import { callsVolatile, hasEffects, isOfRowAlone } from "#sql/bind/expression-wa
 import { columnAt, type ColumnBlock } from "#sql/execute/columns/block.ts";
 import { datumAt, fixedColumn, onlyValueOf, type Column } from "#sql/execute/columns/column.ts";
 import type { Selection } from "#sql/execute/columns/selection.ts";
+import { oncePerRun } from "#sql/execute/compile-membership.ts";
 import type { Frame } from "#sql/execute/frame.ts";
 import { evaluateOne, type Compiled } from "#sql/execute/operator.ts";
 import { isHeavy, rowWorkOf } from "#sql/execute/row-work.ts";
@@ -14,6 +15,7 @@ import type { Comparator } from "#sql/types/compare.ts";
 import type { Datum } from "#sql/types/datum.ts";
 import { kernelOf, type Kernel } from "./arithmetic.ts";
 import { compareColumns, isComparedAsNumbers, sequenceComparator } from "./comparisons.ts";
+import { asListTest, NumberList, type ListTest } from "./number-lists.ts";
 import { RowByRow, slotsOf } from "./row-by-row.ts";
 import { scaledNumbers } from "./scaled-numbers.ts";
 
@@ -93,6 +95,9 @@ function filterOf(condition: Expression, compile: Compile): ColumnFilter {
     if (compare !== undefined) return comparison(condition, compile, compare);
   }
   const byRows = filterByRows(condition, compile);
+  const listTest = asListTest(condition);
+  if (listTest?.arg.kind === "column")
+    return listFilter(listTest, listTest.arg.slot, compile, byRows);
   if (condition.kind !== "nullTest" || condition.arg.kind !== "column") return byRows;
   const { negated, arg } = condition;
   return (block, selection, frame) => {
@@ -102,6 +107,27 @@ function filterOf(condition: Expression, compile: Compile): ColumnFilter {
     if (numbers.nulls !== undefined)
       selection.keepWhere(numbers.nulls, negated ? "zero" : "notZero");
     else if (!negated) selection.count = 0;
+  };
+}
+
+function listFilter(
+  { values, negated }: ListTest,
+  slot: number,
+  compile: Compile,
+  byRows: ColumnFilter,
+): ColumnFilter {
+  const compiled = values.map(compile);
+  const isForAll = values.every(({ kind }) => kind === "constant");
+  const listOf = oncePerRun(
+    isForAll,
+    (frame) => NumberList.of(compiled.map((one) => one.evaluate([], frame))) ?? null,
+  );
+  return (block, selection, frame) => {
+    const list = isForAll || frame.hasRun ? listOf(frame) : null;
+    const numbers = list && scaledNumbers(columnAt(block, slot), selection, block.rowCount);
+    return list && numbers
+      ? list.keep(numbers, selection, negated)
+      : byRows(block, selection, frame);
   };
 }
 

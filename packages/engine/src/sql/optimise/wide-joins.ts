@@ -1,0 +1,60 @@
+import { mapOwnExpressions } from "#sql/bind/plan-walk.ts";
+import type { JoinPlan, QueryPlan, WideJoin } from "#sql/bind/query-plan.ts";
+import { isVolatilePlan } from "#sql/bind/volatility.ts";
+import { visitNodes } from "#sql/plan/visit-nodes.ts";
+import type { Demand } from "./choose-scan.ts";
+import { planCost, runCost } from "./driven-joins.ts";
+import type { RowEstimator } from "./estimate-rows.ts";
+import { hasSubquery, isTooDeepToRepeat, sizeOf } from "./expression-facts.ts";
+import { cost, manyRowsMin } from "./read-cost.ts";
+
+/** Searches that cost less together are not worth to read, and so to conflict with, a whole table. */
+const spentMin = manyRowsMin * cost.fetch;
+
+/** Of the cost of the hash join's right side, whose columns are often in memory. */
+const wholeShare = 0.5;
+
+/** A plan that may stop early waits so much longer. Mostly it is replaced as a whole by then (sql/session/read-allowance.ts). */
+const earlyStopFactor = 10;
+
+/** Searches need no memory. What takes their place should need no files. */
+const keptRowsMax = 500_000;
+
+/** Nodes and expressions. The second way is compiled in one go, while the query runs. */
+const partsMax = 1_000;
+
+/**
+ * A join that runs its right side for each left row is the better one only for few of these, and an estimate may be a hundred times too
+ * low. So it gives way to `hash` when its runs have cost about as much as to read that one's right side.
+ */
+export function withWideJoin(
+  narrow: JoinPlan,
+  hash: Omit<WideJoin, "rowsMin">,
+  estimator: RowEstimator,
+  { share }: Demand,
+): JoinPlan {
+  const { right, keys, condition } = hash;
+  const keptRows = estimator.rows(right);
+  if (keptRows > keptRowsMax || !mayRepeat(right) || isVolatilePlan(right)) return narrow;
+  if (condition !== undefined && (hasSubquery(condition) || sizeOf(condition) > partsMax)) {
+    return narrow;
+  }
+  const each = planCost(narrow.right, estimator) + (narrow.isLateral ? runCost : 0);
+  const whole = planCost(right, estimator) + keptRows * cost.kept;
+  const spent =
+    Math.max(spentMin, whole * wholeShare) * (share === undefined ? 1 : earlyStopFactor);
+  const rowsMin = Math.ceil(spent / Math.max(1, each));
+  return { ...narrow, wide: { rowsMin, right, keys, condition } };
+}
+
+function mayRepeat(side: QueryPlan): boolean {
+  let parts = 0;
+  visitNodes(side, (node) => {
+    parts++;
+    mapOwnExpressions(node, (expression) => {
+      if (parts <= partsMax) parts += isTooDeepToRepeat(expression) ? Infinity : sizeOf(expression);
+      return expression;
+    });
+  });
+  return parts <= partsMax;
+}
