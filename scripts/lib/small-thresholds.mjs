@@ -91,6 +91,7 @@ const groups = {
     "sql/execute/join/dense-keys.ts": { keysPerStep: 2 },
     "sql/execute/join/hash-join-operator.ts": { pairsPerPace: 2 },
     "sql/execute/join/join-operator.ts": { firstLateralRows: 1 },
+    "sql/execute/join/repeated-scan.ts": { firstAttemptRuns: 2, keptRowCost: 1 },
     "sql/execute/long-values-operator.ts": { stepRows: 1 },
     "sql/execute/operator.ts": { batchRowsMax: 2 },
     "sql/execute/recursive-operator.ts": { singleRounds: 1 },

@@ -26,6 +26,7 @@ import { ComputedColumns } from "./computed-columns.ts";
 import { mayDouble, withCheckedParts } from "./doubling-values.ts";
 import { forgetting, withoutSteps, type Evaluator } from "./frame.ts";
 import { compileJoin } from "./join/compile-join.ts";
+import { outerKeysOf, RepeatedScan } from "./join/repeated-scan.ts";
 import { allKeyColumns, keyColumnsOfAggregate, withLongKeys } from "./long-keys.ts";
 import { LongValuesOperator } from "./long-values-operator.ts";
 import { InsertOperator } from "./insert-operator.ts";
@@ -234,13 +235,7 @@ export class PlanCompiler implements ExpressionCompiler {
   #compile(plan: QueryPlan): Operator {
     switch (plan.kind) {
       case "scan":
-        return new ScanOperator(plan, this.expression, {
-          lock: this.#scanLocks.get(plan),
-          reading: { isUnchecked: this.#uncheckedScans.has(plan) },
-          prefersColumns: this.#columnScans.has(plan),
-          isDrained: this.#drainedScans.has(plan),
-          skipped: this.#skippedRows.get(plan),
-        });
+        return this.#scan(plan);
       case "virtualScan":
         return new VirtualScanOperator(plan, this.expression);
       case "values":
@@ -326,6 +321,18 @@ export class PlanCompiler implements ExpressionCompiler {
       default:
         return unreachable(plan);
     }
+  }
+
+  #scan(plan: ScanPlan): Operator {
+    const scan = new ScanOperator(plan, this.expression, {
+      lock: this.#scanLocks.get(plan),
+      reading: { isUnchecked: this.#uncheckedScans.has(plan) },
+      prefersColumns: this.#columnScans.has(plan),
+      isDrained: this.#drainedScans.has(plan),
+      skipped: this.#skippedRows.get(plan),
+    });
+    const keys = scan.isPointLookup || this.#uncheckedScans.has(plan) ? [] : outerKeysOf(plan);
+    return keys.length === 0 ? scan : new RepeatedScan(plan, scan, keys, this.expression);
   }
 
   /** Pages of a list: the rows before the page need not be read, if nothing is computed from them. */
@@ -422,7 +429,7 @@ export class PlanCompiler implements ExpressionCompiler {
   /** Where the rows are those of a table, or of one span of it, they need not be made. */
   #columnAggregate(plan: AggregatePlan): Operator | undefined {
     const { input } = plan;
-    if (input.kind !== "scan") return undefined;
+    if (input.kind !== "scan" || outerKeysOf(input).length > 0) return undefined;
     const reading = { isUnchecked: this.#uncheckedScans.has(input) };
     const scan =
       ColumnScan.of(input, this.expression, reading) ??

@@ -195,7 +195,7 @@ export class ScanOperator implements Operator {
     if (chunk === undefined) return this.#rows(frame, range);
     const { rows: entries, rest } = chunk;
     this.#spanColumns?.countRowRun();
-    this.#reads(frame).scans++;
+    this.reads(frame).scans++;
     frame.pacer.count(callTicks + rowTicks * entries.length);
     return andThen(this.#kept(entries, frame), ({ kept, entryCount }) => {
       if (kept.length >= rowsWanted || (rest === undefined && entryCount === entries.length))
@@ -215,7 +215,7 @@ export class ScanOperator implements Operator {
   async *#rows(frame: Frame, made?: ScanRange): AsyncGenerator<Batch> {
     this.#spanColumns?.countRowRun();
     if (this.#found !== undefined) {
-      this.#reads(frame).scans++;
+      this.reads(frame).scans++;
       for await (const rows of this.#foundRows(this.#found, frame)) {
         const kept = await this.#keep(rows, frame);
         if (kept.length > 0) yield kept;
@@ -224,7 +224,7 @@ export class ScanOperator implements Operator {
     }
     const making = made ?? this.#ranges.make(frame);
     const range = making instanceof Promise ? await making : making;
-    this.#reads(frame).scans++;
+    this.reads(frame).scans++;
     if (range.kind === "points") {
       const keys = this.#plan.reverse ? [...range.keys].reverse() : range.keys;
       for (let start = 0; start < keys.length;) {
@@ -276,7 +276,7 @@ export class ScanOperator implements Operator {
 
   #single(key: Eventual<Uint8Array | undefined>, frame: Frame): Eventual<readonly Row[]> {
     if (key instanceof Promise) return key.then((made) => this.#single(made, frame));
-    this.#reads(frame).scans++;
+    this.reads(frame).scans++;
     if (key === undefined) return [];
     return andThen(this.#fetcher.fetch([key], frame), ([row]) =>
       row === undefined ? [] : this.#keep([row], frame),
@@ -332,7 +332,7 @@ export class ScanOperator implements Operator {
       found.length = unfinished;
       rows = rows.slice(0, owners.indexOf(unfinished));
     }
-    const reads = this.#reads(frame);
+    const reads = this.reads(frame);
     reads.scans += found.length;
     reads.rows += rows.filter(isRow).length;
     for (const [at, row] of rows.entries()) {
@@ -534,7 +534,7 @@ export class ScanOperator implements Operator {
 
   async #sieved(sieve: RowSieve, entries: readonly KeyValue[], frame: Frame): Promise<KeptRows> {
     const passing = await sieve.passing(entries, frame);
-    this.#reads(frame).rows += entries.length;
+    this.reads(frame).rows += entries.length;
     noteRowsRemoved(frame.run, this.#plan, entries.length - passing.length);
     const kept = passing.map(({ key, value }) => this.#decoder.decode(key, value));
     return { kept, entryCount: entries.length };
@@ -555,14 +555,14 @@ export class ScanOperator implements Operator {
     );
   }
 
-  #reads({ run }: Frame): ReadCount {
+  reads({ run }: Frame): ReadCount {
     const { table, indexId, constraint } = this.#plan;
     const isWhole = this.#isPrimary && constraint === undefined;
     return isWhole ? run.usage.table(table.id).whole : run.usage.index(table.id, indexId);
   }
 
   #keep(rows: readonly Row[], frame: Frame): Eventual<Batch> {
-    this.#reads(frame).rows += rows.length;
+    this.reads(frame).rows += rows.length;
     return this.#filtered(rows, frame);
   }
 

@@ -2,10 +2,10 @@ import { indexesOf } from "#catalog/descriptor.ts";
 import type { Expression } from "#sql/bind/expression.ts";
 import type { JoinPlan, QueryPlan, ScanPlan } from "#sql/bind/query-plan.ts";
 import { isVolatile, isVolatilePlan } from "#sql/bind/volatility.ts";
+import { withoutWidening } from "#sql/plan/widening.ts";
 import { isInteger, oids } from "#sql/types/builtin-types.ts";
 import { conjunctsOf } from "./conjuncts.ts";
 import { readsOnly } from "./expression-facts.ts";
-import { withoutWidening } from "./key-parts.ts";
 
 /**
  * Whether a join gives each left row exactly once: it is a left join, by a key that is unique on the right. If nobody reads

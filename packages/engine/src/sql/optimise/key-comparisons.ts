@@ -1,13 +1,13 @@
 import type { ArrayComparison, Expression, Or } from "#sql/bind/expression.ts";
 import { typeRef } from "#sql/bind/type-ref.ts";
 import { variesWithin } from "#sql/bind/volatility.ts";
+import { integerBytes } from "#sql/plan/widening.ts";
 import { isInteger, oids } from "#sql/types/builtin-types.ts";
 import { bindCast } from "#sql/types/cast.ts";
 import { SqlArray } from "#sql/types/datum.ts";
 import { getType } from "#sql/types/type.ts";
 import { readsOnly } from "./expression-facts.ts";
 import { exactBound, exactInteger, exactIntegers, integerConstant } from "./key-conversions.ts";
-import { integerBytes } from "./key-parts.ts";
 import type { KeyParts } from "./key-parts.ts";
 
 /** Lists become separate keys up to this many; of longer ones the array is kept as a whole. */

@@ -6,6 +6,7 @@
 import { allSteps, stepLength, type Steps } from "#base/steps.ts";
 import type { Call, Expression } from "#sql/bind/expression.ts";
 import { typeRef } from "#sql/bind/type-ref.ts";
+import { integerBytes } from "#sql/plan/widening.ts";
 import { isInteger, oids } from "#sql/types/builtin-types.ts";
 import {
   microsPerDayBig,
@@ -18,7 +19,6 @@ import { SqlArray, timestampInfinity, type Datum } from "#sql/types/datum.ts";
 import type { EvalContext, ScalarFunction, Volatility } from "#sql/types/function.ts";
 import { getTimeZone } from "#sql/types/time-zone.ts";
 import { getType } from "#sql/types/type.ts";
-import { integerBytes } from "./key-parts.ts";
 
 export type Side = "lower" | "upper";
 

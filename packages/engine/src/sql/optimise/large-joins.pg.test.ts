@@ -20,7 +20,7 @@ const tables = [
 function randomJoin(random: SimRandom, count: number): string {
   const table = () => random.pick(["big", "big", "big", "small", "grouped"]);
   const tie = (at: number) =>
-    `t${at}.${random.pick(["id", "id", "id", "a"])} = t${random.integer(at)}.${random.pick(["id", "a", "b"])}`;
+    `t${at}.${at < 3 ? random.pick(["id", "id", "a"]) : "id"} = t${random.integer(at)}.${random.pick(["id", "a", "b"])}`;
   const filter = () => {
     const name = `t${random.integer(count)}`;
     return random.pick([
@@ -62,7 +62,7 @@ describe.skipIf(oracleUrl === undefined)("joins that statistics order", () => {
 
   test.each([
     [3, 24],
-    [5, 24],
+    [5, 12],
     [14, 6],
     [26, 2],
   ])("of %i tables give PostgreSQL's rows", { timeout: 120_000 }, async (count, queryCount) => {

@@ -5,9 +5,9 @@ import { mapInputs } from "#sql/bind/plan-walk.ts";
 import type { AggregatePlan, QueryPlan } from "#sql/bind/query-plan.ts";
 import { boolType, int8Type } from "#sql/bind/type-ref.ts";
 import { isVolatilePlan } from "#sql/bind/volatility.ts";
+import { withoutWidening } from "#sql/plan/widening.ts";
 import { allOf, conjunctsOf } from "./conjuncts.ts";
 import { provideOrder } from "./elide-sorts.ts";
-import { withoutWidening } from "./key-parts.ts";
 import { append } from "./split-alternatives.ts";
 
 /** min(key) and max(key) read one end of an index. Scans have their indexes by now. */

@@ -1,10 +1,11 @@
 import type { Expression, InList } from "#sql/bind/expression.ts";
+import { withoutWidening } from "#sql/plan/widening.ts";
 import type { Datum } from "#sql/types/datum.ts";
 import { conjunctsOf, isBundle } from "./conjuncts.ts";
 import { onlySlot } from "./expression-facts.ts";
 import { impliedBounds } from "./implied-bounds.ts";
 import { furtherBoundsMax, keyComparison, type KeyComparison } from "./key-comparisons.ts";
-import { withoutWidening, type KeyParts } from "./key-parts.ts";
+import type { KeyParts } from "./key-parts.ts";
 import { knownItems, knownValue, type KnownRun } from "./known-values.ts";
 import type { ValueShares } from "./value-shares.ts";
 

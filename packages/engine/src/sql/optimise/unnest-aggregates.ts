@@ -15,13 +15,13 @@ import type {
 } from "#sql/bind/query-plan.ts";
 import { boolType, outputColumn } from "#sql/bind/type-ref.ts";
 import { isVolatilePlan } from "#sql/bind/volatility.ts";
+import { withoutWidening } from "#sql/plan/widening.ts";
 import type { EvalContext } from "#sql/types/function.ts";
 import { allOf, conjunctsOf } from "./conjuncts.ts";
 import type { RowEstimator } from "./estimate-rows.ts";
 import { failsOften, hasSubquery, readsAny, readsOnly } from "./expression-facts.ts";
 import { keepsLeftRows } from "./idle-joins.ts";
 import { joinKey } from "./join-keys.ts";
-import { withoutWidening } from "./key-parts.ts";
 import { pushFilters } from "./push-filters.ts";
 import { manyRowsMin } from "./read-cost.ts";
 import { lowered, shiftOuterPlan } from "./shift-outer.ts";

@@ -37,6 +37,10 @@ export class RightRows {
     this.#needsRows = width !== undefined;
   }
 
+  get count(): number {
+    return this.#count;
+  }
+
   /** By row, 1 once it has been in a pair. Only after the last `add`. */
   get isMatched(): Uint8Array {
     return (this.#isMatched ??= new Uint8Array(this.#count + 1));

@@ -131,9 +131,13 @@ export function compareColumns(
   const value = onlyValueOf(isMirrored ? left : right);
   const test = tests[isMirrored ? (mirrored[symbol] ?? "") : symbol];
   if (test === undefined) return false;
+  if (value === null) {
+    selection.count = 0;
+    return true;
+  }
   if (column.kind === "stored" || compare !== undefined) {
-    const isValue = value !== undefined && value !== null;
-    const orders = isValue ? ordersBeside(column, value, selection, compare) : undefined;
+    const orders =
+      value === undefined ? undefined : ordersBeside(column, value, selection, compare);
     if (orders === undefined) return false;
     if (orders.nulls !== undefined) selection.keepWhere(orders.nulls, "zero");
     test(orders, 0, selection);
