@@ -117,7 +117,7 @@ test.each([
     }
     demo.kill("SIGINT");
     while (isRepeated && demo.exitCode === null && demo.signalCode === null) {
-      process.kill(-demo.pid, "SIGINT");
+      process.kill(-Number(demo.pid), "SIGINT");
       await sleep(20);
     }
     expect(await ended).toEqual([0, null]);

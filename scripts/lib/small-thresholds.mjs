@@ -100,6 +100,7 @@ const groups = {
     "sql/execute/row-table.ts": { undividedKeysMax: 32 },
     "sql/execute/row-work.ts": { lightWorkMax: 1 },
     "sql/execute/sort-operator.ts": { topRowsMax: 2 },
+    "sql/execute/subquery-memo.ts": { unkeptRuns: 0, entriesMax: 3 },
     "sql/execute/waves.ts": { searchesMax: 2 },
     "sql/execute/window/window-calls.ts": { sharedRowsMin: 1 },
   },

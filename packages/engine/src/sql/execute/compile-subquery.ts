@@ -16,6 +16,7 @@ import type { Batch, Compiled, Operator } from "./operator.ts";
 import { RowTable } from "./row-table.ts";
 import { isAtHand, shortRun } from "./short-run.ts";
 import type { SubqueryKeys } from "./subquery-keys.ts";
+import { SubqueryMemo } from "./subquery-memo.ts";
 import { SubqueryResult } from "./subquery-results.ts";
 import { callTicks, rowTicks, ticksOfRow } from "./ticks.ts";
 
@@ -44,15 +45,21 @@ export function compileSubquery(
     singleResult(expression, operator, new Frame(rowFrame.run, rowFrame, row));
   if (expression.isCorrelated) {
     const { identity = expression } = expression;
+    const memo = new SubqueryMemo(expression);
     return (row, frame) => {
       const known = frame.subqueryResult(identity, row);
       if (known !== undefined) return known;
+      const key = memo.keyOf(row, frame);
+      const earlier = key === undefined ? undefined : memo.find(key, frame);
+      if (earlier !== undefined) return earlier;
+      const keep = (value: Datum): void => {
+        frame.keepSubqueryResult(identity, row, value);
+        if (key !== undefined) memo.keep(key, value, frame);
+      };
       // One expression may have thousands of subqueries.
       const result = andThen(frame.pacer.paceAfter(callTicks), () => reduce(frame, row));
-      if (result instanceof Promise) {
-        return suspend(async () => frame.keepSubqueryResult(identity, row, await result));
-      }
-      frame.keepSubqueryResult(identity, row, result);
+      if (result instanceof Promise) return suspend(async () => keep(await result));
+      keep(result);
       return result;
     };
   }

@@ -1,6 +1,7 @@
 import type { Expression, Subquery } from "#sql/bind/expression.ts";
 import { callsVolatile } from "#sql/bind/expression-walk.ts";
 import { oids } from "#sql/types/builtin-types.ts";
+import { commonOrder, type Conversion } from "#sql/types/common-order.ts";
 import type { Datum, Row } from "#sql/types/datum.ts";
 import { slotsOf } from "./columns/compute/row-by-row.ts";
 import type { Evaluator } from "./frame.ts";
@@ -31,6 +32,13 @@ export function compileSubqueryKeys(
     const isOperand = (slot: number): boolean => slot < operands.length;
     if (!slotsOf(left).every(isOperand) || slotsOf(right).some(isOperand)) return undefined;
     const [leftOid, rightOid] = [left.result.type.oid, right.result.type.oid];
+    const common = commonOrder(leftOid, rightOid);
+    if (common !== undefined) {
+      typeOids.push(common.typeOid);
+      ofOperands.push(convertedBy(common.fromLeft, compile(left)));
+      ofColumns.push(convertedBy(common.fromRight, compile(right)));
+      continue;
+    }
     const areIn = (family: readonly number[]) =>
       family.includes(leftOid) && family.includes(rightOid);
     const isWidened = leftOid !== rightOid && areIn(integers);
@@ -40,6 +48,13 @@ export function compileSubqueryKeys(
     ofColumns.push(isWidened ? asBigint(compile(right)) : compile(right));
   }
   return { key: new RowKey(typeOids), ofOperands, ofColumns };
+}
+
+function convertedBy(convert: Conversion, evaluate: Evaluator): Evaluator {
+  return (row, frame) => {
+    const value = evaluate(row, frame);
+    return value === null ? null : convert(value, frame.context);
+  };
 }
 
 function asBigint(evaluate: Evaluator): Evaluator {

@@ -5,7 +5,7 @@ import type { NamedRows } from "./with-operators.ts";
 
 interface KeptResult {
   readonly result: unknown;
-  readonly bytes: number;
+  bytes: number;
   readonly sources: readonly (NamedRows | undefined)[];
 }
 
@@ -39,5 +39,12 @@ export class SubqueryResult<Result> {
     memory.shrink(subqueryResults.get(this.#subquery)?.bytes ?? 0);
     const sources = this.#cteIds.map((id) => frame.findNamedRows(id));
     subqueryResults.set(this.#subquery, { result, bytes, sources });
+  }
+
+  /** For a result that has become larger. */
+  grow({ run }: Frame, bytes: number): void {
+    const kept = run.subqueryResults.get(this.#subquery);
+    if (kept !== undefined) kept.bytes += bytes;
+    run.memory.grow(bytes);
   }
 }

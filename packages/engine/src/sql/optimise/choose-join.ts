@@ -11,7 +11,7 @@ import { cost, manyRowsMin } from "./read-cost.ts";
 import { allOf, conjunctsOf } from "./conjuncts.ts";
 import type { RowEstimator } from "./estimate-rows.ts";
 import { failsOften, hasSubquery, readsOnly } from "./expression-facts.ts";
-import { fromRight, joinKey } from "./join-keys.ts";
+import { convertedJoinKey, fromRight, joinKey } from "./join-keys.ts";
 import type { JoinKey } from "./join-keys.ts";
 import { shiftOuter } from "./shift-outer.ts";
 import { withWideJoin } from "./wide-joins.ts";
@@ -64,11 +64,15 @@ export function chooseJoin(
       { estimator, demand, sides, hasKeys: keys.length > 0 },
     );
   if (keys.length === 0) {
-    const byRange = asRangeLookup(join, estimator);
+    const canHash = hashKeysOf(join).keys.length > 0;
+    const byRange = canHash ? undefined : asRangeLookup(join, estimator);
     if (byRange !== undefined && byRange.cost < nestedLoopCost(join, estimator))
       return byRange.plan;
     const right = choose(join.right, whole);
-    return driven(right) ?? { ...join, right };
+    return (
+      driven(right) ??
+      (canHash ? hashJoin({ ...join, right }, estimator, demand) : { ...join, right })
+    );
   }
   const lookup = asLookup(join, keys, rest);
   if (lookup !== undefined && isLookupCheaper(join, lookup, estimator, demand)) {
@@ -86,19 +90,22 @@ export function chooseJoin(
   const right = choose(join.right, whole);
   const fromTheRight =
     join.type === "inner" ? lookingLeft({ ...join, right }, estimator) : undefined;
-  const byRuns = fromTheRight ?? driven(right);
-  if (byRuns !== undefined) return byRuns;
-  const hash = asHash({ ...join, right }, keys, rest);
-  // The right side is kept in memory; the other way round when the left is clearly smaller.
+  return fromTheRight ?? driven(right) ?? hashJoin({ ...join, right }, estimator, demand);
+}
+
+/** The right side is kept in memory; the other way round when the left is clearly smaller. */
+function hashJoin(join: JoinPlan, estimator: RowEstimator, demand: Demand): QueryPlan {
+  const hash = asHash(join);
   const type = mirrored[join.type];
-  const rightRows = estimator.rows(right);
+  const rightRows = estimator.rows(join.right);
   const mayLoseOrder = rightRows >= swappedRowsMin && !demand.isWriting && join.keepsOrder !== true;
   const isWorthIt = type === "inner" || mayLoseOrder;
   const isSmallerLeft = estimator.rows(join.left) * 2 < rightRows;
   return type !== undefined && isWorthIt && isSmallerLeft ? swapped({ ...hash, type }) : hash;
 }
 
-function asHash(join: JoinPlan, keys: readonly JoinKey[], rest: readonly Expression[]): JoinPlan {
+function asHash(join: JoinPlan): JoinPlan {
+  const { keys, rest } = hashKeysOf(join);
   const sides = keys.map(({ left, right }) => ({ left, right }));
   return { ...join, algorithm: "hash", keys: sides, condition: allOf(rest) };
 }
@@ -110,9 +117,8 @@ function widened(
   estimator: RowEstimator,
   demand: Demand,
 ): JoinPlan {
-  const { keys, rest } = keysOf(whole);
-  if (keys.length === 0 || demand.isWriting) return narrow;
-  return withWideJoin(narrow, asHash(whole, keys, rest), estimator, demand);
+  const hash = demand.isWriting ? undefined : asHash(whole);
+  return hash?.keys[0] === undefined ? narrow : withWideJoin(narrow, hash, estimator, demand);
 }
 
 /** Only the right side of a join can be looked into. */
@@ -144,7 +150,8 @@ function asDriven(
   if (demand.skipsLocked || (!mayGain(written.right) && !mayTurn)) return undefined;
   const share = demand.share?.() ?? 1;
   const [leftRows, rightRows] = [estimator.rows(chosen.left) * share, estimator.rows(chosen.right)];
-  const work = (hasKeys ? leftRows + rightRows : leftRows * rightRows) * cost.probe;
+  const canHash = hasKeys || hashKeysOf(written).keys.length > 0;
+  const work = (canHash ? leftRows + rightRows : leftRows * rightRows) * cost.probe;
   if (mayGain(written.right)) {
     const costToBeat = planCost(chosen.right, estimator) + work;
     const driving = { estimator, replan, runs: leftRows, costToBeat };
@@ -264,11 +271,21 @@ function savedByKeptColumns(side: QueryPlan, estimator: RowEstimator): number {
   return rows > keptRowsMax ? 0 : (rows * cost.wholeRow) / 2;
 }
 
-function keysOf(join: JoinPlan): { keys: readonly JoinKey[]; rest: readonly Expression[] } {
+function hashKeysOf(join: JoinPlan): ReturnType<typeof keysOf> {
+  return keysOf(
+    join,
+    (condition, width) => joinKey(condition, width) ?? convertedJoinKey(condition, width),
+  );
+}
+
+function keysOf(
+  join: JoinPlan,
+  asKey = joinKey,
+): { keys: readonly JoinKey[]; rest: readonly Expression[] } {
   const keys: JoinKey[] = [];
   const rest: Expression[] = [];
   for (const condition of conjunctsOf(join.condition)) {
-    const key = joinKey(condition, join.left.columns.length);
+    const key = asKey(condition, join.left.columns.length);
     if (key === undefined) rest.push(condition);
     else keys.push(key);
   }

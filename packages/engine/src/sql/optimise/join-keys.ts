@@ -4,7 +4,9 @@ import { typeRef } from "#sql/bind/type-ref.ts";
 import { isVolatile } from "#sql/bind/volatility.ts";
 import { oids } from "#sql/types/builtin-types.ts";
 import { bindCast } from "#sql/types/cast.ts";
+import { commonOrder, type Conversion } from "#sql/types/common-order.ts";
 import { hasSubquery, readsAny, readsOnly } from "./expression-facts.ts";
+import { converted } from "./key-conversions.ts";
 import { shiftOuter } from "./shift-outer.ts";
 
 /** An equality that ties the left row of a join to the right row. */
@@ -21,6 +23,23 @@ export interface JoinKey {
  * is not one.
  */
 export function joinKey(condition: Expression, width: number): JoinKey | undefined {
+  const sides = sidesOf(condition, width);
+  const alike = sides && toSameType(sides.left, sides.right);
+  return alike && { left: alike.left, right: alike.right, condition };
+}
+
+/** The same for a date beside a timestamp, and the like. It serves only to hash: different values of one side may become one key. */
+export function convertedJoinKey(condition: Expression, width: number): JoinKey | undefined {
+  const sides = sidesOf(condition, width);
+  const common = sides && commonOrder(sides.left.result.type.oid, sides.right.result.type.oid);
+  if (sides === undefined || common === undefined) return undefined;
+  const { typeOid, fromLeft, fromRight, volatility } = common;
+  const asKey = (side: Expression, convert: Conversion): Expression =>
+    side.result.type.oid === typeOid ? side : converted(side, typeOid, convert, volatility);
+  return { left: asKey(sides.left, fromLeft), right: asKey(sides.right, fromRight), condition };
+}
+
+function sidesOf(condition: Expression, width: number): Omit<JoinKey, "condition"> | undefined {
   if (condition.kind !== "call" || condition.syntax !== "operator") return undefined;
   if (condition.fn.name !== "=" || isVolatile(condition) || hasSubquery(condition)) {
     return undefined;
@@ -41,8 +60,7 @@ export function joinKey(condition: Expression, width: number): JoinKey | undefin
   const right = mapColumns(sides.right, ({ slot, expression }) =>
     expression.kind === "column" ? { ...expression, slot: slot - width } : undefined,
   );
-  const alike = toSameType(sides.left, right);
-  return alike && { left: alike.left, right: alike.right, condition };
+  return { left: sides.left, right };
 }
 
 /** Integers of different widths become the wider; other differing types are not hashed. */

@@ -154,7 +154,7 @@ function momentOf(micros: bigint, to: number, side: Side): Datum {
   return rest < 0n ? day - 1 : day;
 }
 
-function converted(
+export function converted(
   value: Expression,
   to: number,
   convert: (datum: Datum, context: EvalContext) => Datum,

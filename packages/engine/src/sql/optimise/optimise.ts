@@ -27,6 +27,7 @@ import { postponeVolatile } from "./postpone-volatile.ts";
 import { pruneColumns } from "./prune-columns.ts";
 import { pushFilters } from "./push-filters.ts";
 import { requireLockable } from "./require-lockable.ts";
+import { subqueryJoinKeys } from "./subquery-join-keys.ts";
 import { unnestAggregates } from "./unnest-aggregates.ts";
 import { unnestSubqueries } from "./unnest-subqueries.ts";
 
@@ -63,7 +64,7 @@ function* optimiseLevel(
     // The logical plan: fewer and simpler nodes with the same rows.
     (input) => inlineLaterals(dropIdleSorts(input)),
     (input) => postponeSubqueries(postponeVolatile(input)),
-    unnestSubqueries,
+    (input) => subqueryJoinKeys(unnestSubqueries(input)),
     (input) => unnestAggregates(input, estimator, context.evalContext),
     pushFilters,
     (input) => lockable(mergeProjects(input)),

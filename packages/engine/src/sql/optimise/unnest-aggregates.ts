@@ -55,13 +55,30 @@ export function unnestAggregates(
   context: EvalContext,
 ): QueryPlan {
   const mapped = mapInputs(plan, (input) => unnestAggregates(input, estimator, context));
-  if (mapped.kind !== "project" && mapped.kind !== "filter" && mapped.kind !== "aggregate") {
-    return mapped;
-  }
-  const width = mapped.input.columns.length;
-  let { input } = mapped;
+  const node = mapped.kind === "join" ? asFilter(mapped) : mapped;
+  const isApt = node?.kind === "project" || node?.kind === "filter" || node?.kind === "aggregate";
+  return (isApt ? unnestIn(node, estimator, context) : undefined) ?? mapped;
+}
+
+/** The conditions of an inner join that have subqueries, above the join. */
+function asFilter(join: JoinPlan): QueryPlan | undefined {
+  if (join.type !== "inner" || join.condition === undefined || !hasSubquery(join.condition))
+    return undefined;
+  const conditions = conjunctsOf(join.condition);
+  const condition = allOf(conditions.filter((one) => !hasSubquery(one)));
+  return filtered({ ...join, condition }, allOf(conditions.filter(hasSubquery)));
+}
+
+/** Undefined if none of the node's subqueries becomes a join. */
+function unnestIn(
+  plan: ProjectPlan | FilterPlan | AggregatePlan,
+  estimator: RowEstimator,
+  context: EvalContext,
+): QueryPlan | undefined {
+  const width = plan.input.columns.length;
+  let { input } = plan;
   let joinCount = 0;
-  const rows = once(() => evaluatedRows(mapped, estimator));
+  const rows = once(() => evaluatedRows(plan, estimator));
   const hasManyRows = (): boolean => rows() >= manyRowsMin;
   const joinFor = (subquery: Subquery): Joined | undefined => {
     const shape = groupedShape(subquery, context);
@@ -84,10 +101,10 @@ export function unnestAggregates(
     return joined.value;
   };
   // An aggregate may have a FILTER.
-  const own = mapOwnExpressions(mapped, (one) => replace(one, mapped.kind === "aggregate"));
-  if (input === mapped.input) return mapped;
+  const own = mapOwnExpressions(plan, (one) => replace(one, plan.kind === "aggregate"));
+  if (input === plan.input) return undefined;
   if (own.kind === "project" || own.kind === "aggregate") return { ...own, input };
-  if (own.kind !== "filter") return mapped;
+  if (own.kind !== "filter") return undefined;
   return {
     kind: "project",
     input: { ...own, input, columns: input.columns },

@@ -1,8 +1,8 @@
 import { oids } from "./builtin-types.ts";
+import { commonOrder } from "./common-order.ts";
 import { comparatorFor } from "./compare.ts";
 import type { Comparator } from "./compare.ts";
 import type { Datum } from "./datum.ts";
-import { dateToTimestamp, timestampToTimestamptz } from "./cast-table.ts";
 import {
   anyarray,
   anyenum,
@@ -100,28 +100,15 @@ function mixedIntegers(): ScalarFunction[] {
   return list;
 }
 
-type ToCommon = (datum: Datum, context: EvalContext) => bigint;
-
-/** date, timestamp and timestamptz among one another, by way of the widest. */
+/** date, timestamp and timestamptz among one another, by way of the wider. */
 function mixedTimes(): ScalarFunction[] {
-  const asTimestamp = new Map<number, ToCommon>([
-    [oids.date, (datum) => dateToTimestampClamped(Number(datum))],
-    [oids.timestamp, (datum) => datum as bigint],
-  ]);
   const types = [oids.date, oids.timestamp, oids.timestamptz] as const;
   const list: ScalarFunction[] = [];
   for (const left of types) {
     for (const right of types) {
-      if (left === right) continue;
-      const usesZone = left === oids.timestamptz || right === oids.timestamptz;
-      const convert = (oid: number): ToCommon => {
-        const plain = asTimestamp.get(oid);
-        if (plain === undefined) return (datum) => datum as bigint;
-        if (!usesZone) return plain;
-        return (datum, context) => timestampToTimestamptz(plain(datum, context), context);
-      };
-      const fromLeft = convert(left);
-      const fromRight = convert(right);
+      const common = commonOrder(left, right);
+      if (common === undefined) continue;
+      const { fromLeft, fromRight, volatility } = common;
       for (const symbol of symbols) {
         const compare = native(symbol, true);
         list.push(
@@ -130,21 +117,13 @@ function mixedTimes(): ScalarFunction[] {
             [typeOf(left), typeOf(right)],
             bool,
             (a, b, context) => compare(fromLeft(a, context), fromRight(b, context)),
-            { volatility: usesZone ? "stable" : "immutable" },
+            { volatility },
           ),
         );
       }
     }
   }
   return list;
-}
-
-const beyondTimestamps = 2n ** 63n - 2n;
-
-/** Dates reach further than timestamps; those compare as beyond every finite timestamp. */
-function dateToTimestampClamped(day: number): bigint {
-  if (Number.isFinite(day) && day > 106_751_983) return beyondTimestamps;
-  return dateToTimestamp(day);
 }
 
 function polymorphicComparisons(): ScalarFunction[] {

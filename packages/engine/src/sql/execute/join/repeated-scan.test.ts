@@ -65,6 +65,13 @@ test("each run of a prepared statement has the rows of its own time", async () =
   await query("ROLLBACK");
 });
 
+test("a subquery runs once for outer rows with the same values", async () => {
+  const text =
+    "SELECT (SELECT id FROM indexed WHERE author > u.k LIMIT 1) FROM (SELECT id % 2 AS k FROM users OFFSET 0) u";
+  const loops = /Limit .* loops=(\d+)/.exec(await query(`EXPLAIN ANALYZE ${text}`));
+  expect(Number(loops?.[1])).toBeLessThan(100);
+});
+
 test("a volatile condition is tested for each row in each run", async () => {
   await query("CREATE SEQUENCE counter");
   await query(

@@ -1,0 +1,34 @@
+-- Joins and IN by keys of two types. In this zone, 02:30 and 03:30 of the first day are one instant.
+SET TIME ZONE 'Europe/Berlin';
+CREATE TABLE moments (id int PRIMARY KEY, d date, ts timestamp, tz timestamptz, r real, f float8);
+INSERT INTO moments VALUES
+  (1, '2024-03-31', '2024-03-31 02:30', '2024-03-31 03:30', 0.1, 0.1),
+  (2, '2024-03-31', '2024-03-31 03:30', '2024-03-31 00:00', 0.5, 0.5),
+  (3, '2024-10-27', '2024-10-27 02:30', '2024-10-27 00:30+00', 'NaN', '-0'),
+  (4, 'infinity', '2024-10-27 00:00', '2024-10-27 01:30+00', 0, 'NaN'),
+  (5, '-infinity', 'infinity', '-infinity', 'Infinity', 1e300),
+  (6, NULL, NULL, NULL, NULL, 'Infinity');
+SELECT a.id, b.id FROM moments a JOIN moments b ON a.ts = b.tz ORDER BY 1, 2;
+SELECT a.id, b.id FROM moments a LEFT JOIN moments b ON b.d = a.tz ORDER BY 1, 2;
+SELECT a.id, b.id FROM moments a JOIN moments b ON a.r = b.f ORDER BY 1, 2;
+SELECT a.id, b.id FROM moments a JOIN moments b ON a.d = b.d AND a.ts = b.tz ORDER BY 1, 2;
+SELECT id FROM moments WHERE tz IN (SELECT ts FROM moments) ORDER BY 1;
+SELECT id, (SELECT count(*) FROM moments b WHERE b.ts = a.tz) FROM moments a ORDER BY 1;
+SELECT id, tz IN (SELECT d FROM moments), f NOT IN (SELECT r FROM moments WHERE id < 6) FROM moments ORDER BY 1;
+INSERT INTO moments (id, d) VALUES (7, '5000000-01-01');
+SELECT a.id, b.id FROM moments a FULL JOIN moments b ON a.d = b.ts ORDER BY 1, 2;
+SELECT a.id, b.id FROM moments a LEFT JOIN moments b ON a.d = b.tz ORDER BY 1, 2;
+SELECT id, d NOT IN (SELECT ts FROM moments WHERE id < 6) FROM moments ORDER BY 1;
+SELECT a.id, b.id FROM moments a JOIN moments b ON a.d = b.d ORDER BY 1, 2;
+RESET TIME ZONE;
+
+-- Subqueries that get the same outer values again, or ones that only look the same.
+CREATE TABLE repeats AS
+  SELECT g, nullif(g % 4, 3) AS k, round(1, g % 3) AS n, (g % 2 * 2 - 1) * 0::float8 AS zero,
+    (ARRAY['1:a', '', '-', NULL])[g % 4 + 1] AS t, (ARRAY['', '1:a', NULL, '-', 'a'])[g % 5 + 1] AS u
+  FROM generate_series(1, 90) g;
+SELECT g, (SELECT n::text), (SELECT zero::text), (SELECT concat(t, '/', u, t IS NULL, u IS NULL)) FROM repeats ORDER BY 1;
+SELECT g, ARRAY(SELECT (SELECT b.k * 10 + a.k) FROM repeats b WHERE b.g < 6 ORDER BY b.g) FROM repeats a ORDER BY 1;
+SELECT g, (WITH own AS MATERIALIZED (SELECT a.g AS v) SELECT (SELECT v + b.k FROM own) FROM repeats b WHERE b.g = 1) FROM repeats a ORDER BY 1;
+CREATE SEQUENCE draws;
+SELECT count(DISTINCT (SELECT nextval('draws') + coalesce(k, 0) * 0)) FROM repeats;
