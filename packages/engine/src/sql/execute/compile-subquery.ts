@@ -10,7 +10,7 @@ import { evaluateAll } from "./compile-call.ts";
 import { eachPaced } from "./each-paced.ts";
 import { Frame, suspend } from "./frame.ts";
 import type { Evaluator } from "./frame.ts";
-import { rowBytes } from "./memory-account.ts";
+import { datumBytes, rowBytes } from "./memory-account.ts";
 import { collectRows, evaluateOne, joinedRow } from "./operator.ts";
 import type { Batch, Compiled, Operator } from "./operator.ts";
 import { RowTable } from "./row-table.ts";
@@ -45,7 +45,7 @@ export function compileSubquery(
     singleResult(expression, operator, new Frame(rowFrame.run, rowFrame, row));
   if (expression.isCorrelated) {
     const { identity = expression } = expression;
-    const memo = new SubqueryMemo(expression);
+    const memo = new SubqueryMemo(expression.plan, datumBytes);
     return (row, frame) => {
       const known = frame.subqueryResult(identity, row);
       if (known !== undefined) return known;

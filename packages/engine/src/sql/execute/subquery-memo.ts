@@ -1,5 +1,5 @@
-import type { Subquery } from "#sql/bind/expression.ts";
 import { visitOuterColumns } from "#sql/bind/outer-columns.ts";
+import type { QueryPlan } from "#sql/bind/query-plan.ts";
 import { isVolatilePlan } from "#sql/bind/volatility.ts";
 import type { Datum, Row } from "#sql/types/datum.ts";
 import type { Frame } from "./frame.ts";
@@ -20,30 +20,32 @@ const entriesMax = 100_000;
 /** No more is kept once the statement has used this share of its memory. */
 const memoryShareMax = 0.25;
 
-type MemoKey = string | number | bigint | boolean | null;
+export type MemoKey = string | number | bigint | boolean | null;
 
-interface Shape {
+interface Shape<Result> {
   readonly columns: readonly { readonly depth: number; readonly slot: number }[];
-  readonly results: SubqueryResult<Map<MemoKey, Datum>>;
+  readonly results: SubqueryResult<Map<MemoKey, Result>>;
 }
 
 /**
- * The results of a correlated subquery, by the outer values that it reads. Many outer rows often have the same ones, as the orders of
+ * The results of a correlated or lateral subquery, by the outer values that it reads. Many outer rows often have the same ones, as the orders of
  * one customer do. Only values that are the very same count: 1.0 and 1.00 are equal, but may give different results.
  */
-export class SubqueryMemo {
-  readonly #subquery: Subquery;
+export class SubqueryMemo<Result> {
+  readonly #plan: QueryPlan;
+  readonly #bytesOf: (result: Result) => number;
   #runCount = 0;
-  #shape: Shape | undefined;
+  #shape: Shape<Result> | undefined;
 
-  constructor(subquery: Subquery) {
-    this.#subquery = subquery;
+  constructor(plan: QueryPlan, bytesOf: (result: Result) => number) {
+    this.#plan = plan;
+    this.#bytesOf = bytesOf;
   }
 
   /** Undefined: the result for this row is not to be kept. */
   keyOf(row: Row, frame: Frame): MemoKey | undefined {
     if (this.#runCount <= unkeptRuns && this.#runCount++ === unkeptRuns)
-      this.#shape = shapeOf(this.#subquery);
+      this.#shape = shapeOf(this.#plan);
     const columns = this.#shape?.columns;
     if (columns === undefined) return undefined;
     let key = "";
@@ -56,14 +58,14 @@ export class SubqueryMemo {
     return key;
   }
 
-  find(key: MemoKey, frame: Frame): Datum | undefined {
+  find(key: MemoKey, frame: Frame): Result | undefined {
     return this.#shape?.results.find(frame)?.get(key);
   }
 
-  keep(key: MemoKey, result: Datum, frame: Frame): void {
+  keep(key: MemoKey, result: Result, frame: Frame): void {
     const { memory } = frame.run;
     const results = this.#shape?.results;
-    const bytes = entryBytes + datumBytes(key) + datumBytes(result);
+    const bytes = entryBytes + datumBytes(key) + this.#bytesOf(result);
     if (
       results === undefined ||
       bytes > entryBytesMax ||
@@ -78,16 +80,13 @@ export class SubqueryMemo {
   }
 }
 
-function shapeOf(subquery: Subquery): Shape | undefined {
-  const columns = new Map<string, Shape["columns"][number]>();
-  visitOuterColumns(subquery.plan, (depth, slot) =>
-    columns.set(`${depth} ${slot}`, { depth, slot }),
-  );
-  if (columns.size > outerColumnsMax || isVolatilePlan(subquery.plan)) return undefined;
-  // A copy with the same identity may have its outer columns in another order.
+function shapeOf<Result>(plan: QueryPlan): Shape<Result> | undefined {
+  const columns = new Map<string, Shape<Result>["columns"][number]>();
+  visitOuterColumns(plan, (depth, slot) => columns.set(`${depth} ${slot}`, { depth, slot }));
+  if (columns.size > outerColumnsMax || isVolatilePlan(plan)) return undefined;
   return {
     columns: [...columns.values()],
-    results: new SubqueryResult({ ...subquery, identity: undefined }),
+    results: new SubqueryResult({ plan }),
   };
 }
 

@@ -20,7 +20,7 @@ export class SubqueryResult<Result> {
   readonly #subquery: object;
   readonly #cteIds: readonly number[];
 
-  constructor(subquery: Subquery) {
+  constructor(subquery: Pick<Subquery, "plan" | "identity">) {
     const cteIds = new Set<number>();
     eachCteRead(subquery.plan, (cteId) => cteIds.add(cteId));
     this.#subquery = subquery.identity ?? subquery;

@@ -137,8 +137,9 @@ interface Decorrelated {
  */
 function decorrelate(plan: QueryPlan, width: number, rowsOnly: boolean): Decorrelated | undefined {
   if (!mentionsOuterRow(plan)) return { plan: shiftOuterPlan(plan, -1), conditions: [] };
-  if (rowsOnly && plan.kind === "sort") return decorrelate(plan.input, width, rowsOnly);
-  if (rowsOnly && plan.kind === "project") return decorrelate(plan.input, width, rowsOnly);
+  if (rowsOnly && (plan.kind === "sort" || plan.kind === "project" || plan.kind === "distinct")) {
+    return decorrelate(plan.input, width, rowsOnly);
+  }
   if (plan.kind === "project") {
     if (plan.expressions.some((one) => mentionsOuter(one) || hasSubquery(one))) return undefined;
     return decorrelateProject(plan, width);

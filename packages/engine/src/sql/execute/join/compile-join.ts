@@ -10,9 +10,11 @@ import {
 import type { PlanCompiler } from "#sql/execute/compile-plan.ts";
 import { keyColumnsOf, withLongKeys } from "#sql/execute/long-keys.ts";
 import { MeasuredOperator } from "#sql/execute/measure.ts";
-import type { Operator, RowMaker } from "#sql/execute/operator.ts";
+import { rowBytes } from "#sql/execute/memory-account.ts";
+import type { Batch, Operator, RowMaker } from "#sql/execute/operator.ts";
 import { RowKey } from "#sql/execute/row-table.ts";
 import { ScanOperator } from "#sql/execute/scan-operator.ts";
+import { SubqueryMemo } from "#sql/execute/subquery-memo.ts";
 import { mayPlanRunAhead } from "#sql/execute/waves.ts";
 import { isInteger, oids } from "#sql/types/builtin-types.ts";
 import type { BlockJoin } from "./block-probe.ts";
@@ -57,9 +59,11 @@ function joinOf(plan: JoinPlan, compiler: PlanCompiler): JoinOf {
     return (left) => new LookupJoinOperator(partsOf(left, scan), scan, output);
   }
   const right = compiler.operator(plan.right);
-  return plan.isLateral
-    ? (left) => new LateralJoinOperator(partsOf(left, right), goesInWaves)
-    : (left) => new NestedLoopOperator(partsOf(left, right));
+  if (!plan.isLateral) return (left) => new NestedLoopOperator(partsOf(left, right));
+  const memo = new SubqueryMemo<Batch>(plan.right, (rows) =>
+    rows.reduce((sum, row) => sum + rowBytes(row), 0),
+  );
+  return (left) => new LateralJoinOperator(partsOf(left, right), goesInWaves, memo);
 }
 
 function hashJoinOf(plan: JoinPlan, compiler: PlanCompiler): JoinOf {

@@ -16,6 +16,7 @@ import {
 import type { Batch, Compiled, Operator, ShortRun } from "#sql/execute/operator.ts";
 import type { RowMaker } from "#sql/execute/operator.ts";
 import type { ScanOperator } from "#sql/execute/scan-operator.ts";
+import type { SubqueryMemo } from "#sql/execute/subquery-memo.ts";
 import { rowTicks } from "#sql/execute/ticks.ts";
 
 export interface JoinParts {
@@ -143,26 +144,28 @@ export class NestedLoopOperator implements Operator {
 }
 
 const firstLateralRows = 16;
+const memoRowsMax = 10;
 
 /** Runs the right side again for each left row, which it sees as outer columns. */
 export class LateralJoinOperator implements Operator {
   readonly #parts: JoinParts;
   readonly #goesInWaves: () => boolean;
+  readonly #memo: SubqueryMemo<Batch> | undefined;
 
-  constructor(parts: JoinParts, goesInWaves: () => boolean) {
+  constructor(parts: JoinParts, goesInWaves: () => boolean, memo?: SubqueryMemo<Batch>) {
+    this.#memo = memo;
     this.#parts = parts;
     this.#goesInWaves = goesInWaves;
   }
 
   async *run(frame: Frame): AsyncGenerator<Batch> {
-    const { type, left, right, condition } = this.#parts;
+    const { type, left, condition } = this.#parts;
     const isFirstEnough = (type === "semi" || type === "anti") && condition === undefined;
     const rowsWanted = isFirstEnough ? 1 : Infinity;
     const output = new JoinOutput(this.#parts);
     // Each left row costs a search, and the operator above may want few rows. So the first batches are small.
     let rowsMin = firstLateralRows;
-    const find = (leftRow: Row) =>
-      shortRun(right, new Frame(frame.run, frame, leftRow), rowsWanted);
+    const find = (leftRow: Row) => this.#find(leftRow, frame, rowsWanted);
     let waves: Waves<Row, Batch> | undefined;
     for await (const batch of shortBatches(left, frame)) {
       for (let at = 0; at < batch.length; at++) {
@@ -196,6 +199,32 @@ export class LateralJoinOperator implements Operator {
     }
     if (output.rows.length > 0) yield output.take();
   }
+
+  #find(leftRow: Row, frame: Frame, rowsWanted: number): ShortRun {
+    const memo = this.#memo;
+    const key = memo?.keyOf(leftRow, frame);
+    const earlier = key === undefined ? undefined : memo?.find(key, frame);
+    const found =
+      earlier ?? shortRun(this.#parts.right, new Frame(frame.run, frame, leftRow), rowsWanted);
+    if (memo === undefined || key === undefined || earlier !== undefined) return found;
+    const keep = (rows: Batch): void => memo.keep(key, rows, frame);
+    if (!isAtHand(found)) return keptIfFew(found, keep);
+    if (found.length <= memoRowsMax) keep(found);
+    return found;
+  }
+}
+
+/** Nothing is kept of a run that is not read to its end. */
+async function* keptIfFew(
+  batches: AsyncIterable<Batch>,
+  keep: (rows: Batch) => void,
+): AsyncGenerator<Batch> {
+  let rows: Batch = [];
+  for await (const batch of batches) {
+    if (rows.length <= memoRowsMax) rows = rows.concat(batch);
+    yield batch;
+  }
+  if (rows.length <= memoRowsMax) keep(rows);
 }
 
 /** Undefined if there are too many to keep. */

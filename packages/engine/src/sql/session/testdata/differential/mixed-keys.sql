@@ -30,5 +30,12 @@ CREATE TABLE repeats AS
 SELECT g, (SELECT n::text), (SELECT zero::text), (SELECT concat(t, '/', u, t IS NULL, u IS NULL)) FROM repeats ORDER BY 1;
 SELECT g, ARRAY(SELECT (SELECT b.k * 10 + a.k) FROM repeats b WHERE b.g < 6 ORDER BY b.g) FROM repeats a ORDER BY 1;
 SELECT g, (WITH own AS MATERIALIZED (SELECT a.g AS v) SELECT (SELECT v + b.k FROM own) FROM repeats b WHERE b.g = 1) FROM repeats a ORDER BY 1;
+SELECT a.g, b.* FROM repeats a LEFT JOIN LATERAL (SELECT g, a.n FROM repeats WHERE k = a.k ORDER BY g LIMIT 2) b ON b.g < a.g ORDER BY 1, 2;
+SELECT a.g, b.* FROM repeats a LEFT JOIN LATERAL (SELECT g FROM repeats WHERE k = a.k ORDER BY g LIMIT 2) b ON b.g < a.g ORDER BY 1, 2;
+SELECT a.g, count(*), sum(s) FROM repeats a, LATERAL generate_series(1, a.k * 7) s GROUP BY 1 ORDER BY 1;
+WITH RECURSIVE steps (n) AS (
+  SELECT 1 UNION ALL SELECT max FROM repeats a, LATERAL (SELECT n + a.k AS max FROM steps OFFSET 0) s WHERE a.g IN (1, 5) AND max < 8
+) SELECT n, count(*) FROM steps GROUP BY 1 ORDER BY 1;
+SELECT g FROM repeats a WHERE NOT EXISTS (SELECT DISTINCT ON (t) u FROM repeats b WHERE b.g = a.g + 80) ORDER BY 1;
 CREATE SEQUENCE draws;
 SELECT count(DISTINCT (SELECT nextval('draws') + coalesce(k, 0) * 0)) FROM repeats;
