@@ -2,6 +2,7 @@ import { join } from "node:path";
 import { batchNames, batchRates } from "./batch-works.ts";
 import { copyMs, fillFacts, newTableName, scansMs, searchMs } from "./bulk-works.ts";
 import { crowdLines, measureCrowds } from "./crowd-works.ts";
+import { joinNames, joinsMs, seedStays } from "./join-works.ts";
 import { timed } from "./observe.ts";
 import {
   inSession,
@@ -221,6 +222,13 @@ export const works: readonly Work[] = [
     beside: "single",
     prepare: seedPayments,
     measure: typesMs,
+  },
+  {
+    name: "joins",
+    lines: joinNames.map((name) => ({ name, unit: "ms" })),
+    beside: "single",
+    prepare: seedStays,
+    measure: joinsMs,
   },
   {
     name: "reports",

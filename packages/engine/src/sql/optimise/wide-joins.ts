@@ -6,10 +6,10 @@ import type { Demand } from "./choose-scan.ts";
 import { planCost, runCost } from "./driven-joins.ts";
 import type { RowEstimator } from "./estimate-rows.ts";
 import { hasSubquery, isTooDeepToRepeat, sizeOf } from "./expression-facts.ts";
-import { cost, manyRowsMin } from "./read-cost.ts";
+import { cost } from "./read-cost.ts";
 
-/** Searches that cost less together are not worth to read, and so to conflict with, a whole table. */
-const spentMin = manyRowsMin * cost.fetch;
+/** As 2,000 rows cost that are found by their keys. Less is not worth reading a whole table, and conflicting with all its writers. */
+const spentMin = 12_000;
 
 /** Of the cost of the hash join's right side, whose columns are often in memory. */
 const wholeShare = 0.5;
