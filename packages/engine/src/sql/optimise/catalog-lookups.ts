@@ -16,8 +16,14 @@ const leftRowsMax = 5;
 /** A virtual scan can search by these. */
 const searchedTypes: ReadonlySet<number> = new Set([oids.oid, oids.name, oids.int2, oids.int4]);
 
+/** Each of a thousand joins asks this of all those below it. */
+const readingCatalog = new WeakMap<QueryPlan, boolean>();
+
 export function readsCatalog(plan: QueryPlan): boolean {
-  return plan.kind === "virtualScan" || inputsOf(plan).some(readsCatalog);
+  if (plan.kind !== "join") return plan.kind === "virtualScan" || inputsOf(plan).some(readsCatalog);
+  const reads = readingCatalog.get(plan) ?? (readsCatalog(plan.left) || readsCatalog(plan.right));
+  readingCatalog.set(plan, reads);
+  return reads;
 }
 
 /** Some of these, such as pg_locks, ask all nodes anew each time that they are read. */

@@ -1,3 +1,4 @@
+import { allSteps } from "#base/steps.ts";
 import type { Expression } from "#sql/bind/expression.ts";
 import { parametersOf } from "#sql/bind/parameter-values.ts";
 import { filtered } from "#sql/bind/plan-steps.ts";
@@ -180,7 +181,10 @@ class PathChooser {
       this.#effort,
       replansLeft,
     );
-    return chooser.choose(orderJoins(plan, this.#estimator), { ...demand, share: undefined });
+    return chooser.choose(allSteps(orderJoins(plan, this.#estimator)), {
+      ...demand,
+      share: undefined,
+    });
   }
 
   #sort(plan: SortPlan, demand: Demand): QueryPlan {

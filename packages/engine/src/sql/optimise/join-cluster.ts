@@ -1,3 +1,4 @@
+import type { Steps } from "#base/steps.ts";
 import type { Expression } from "#sql/bind/expression.ts";
 import { mapColumns } from "#sql/bind/expression-walk.ts";
 import { mapInputs } from "#sql/bind/plan-walk.ts";
@@ -17,7 +18,7 @@ const estimatedDepthMax = 24;
 /** Inner joins that may be done in any order. Slots are those of their row as it was written. */
 export interface Cluster {
   readonly leaves: readonly Leaf[];
-  readonly conditions: readonly Expression[];
+  readonly conditions: readonly Tie[];
   /** To be done afterwards, in this order. Their left sides are among the leaves, and no condition reads their right ones. */
   readonly postponed: readonly PostponedJoin[];
 }
@@ -29,6 +30,12 @@ export interface Leaf {
   readonly offset: number;
 }
 
+/** A condition, with the members that it reads. */
+export interface Tie {
+  readonly condition: Expression;
+  readonly leaves: readonly Leaf[];
+}
+
 export interface PostponedJoin {
   readonly join: JoinPlan;
   /** The first slot of its left side. */
@@ -36,11 +43,11 @@ export interface PostponedJoin {
 }
 
 /** `order` is applied to the inputs. */
-export function clusterOf(
+export function* clusterOf(
   whole: JoinPlan,
   estimator: RowEstimator,
-  order: (input: QueryPlan) => QueryPlan,
-): Cluster {
+  order: (input: QueryPlan) => Steps<QueryPlan>,
+): Steps<Cluster> {
   const leaves: Leaf[] = [];
   const conditions: Expression[] = [];
   const postponed: PostponedJoin[] = [];
@@ -63,14 +70,29 @@ export function clusterOf(
       for (const condition of own) conditions.push(condition);
     } else if (plan.kind === "join" && mayWait(plan, offset)) {
       collect(plan.left, offset);
-      postponed.push({ join: { ...plan, right: order(plan.right) }, offset });
-    } else leaves.push({ plan: order(plan), offset });
+      postponed.push({ join: plan, offset });
+    } else leaves.push({ plan, offset });
   };
   collect(whole, 0);
-  return { leaves, conditions, postponed };
+  for (const [at, { plan, offset }] of leaves.entries())
+    leaves[at] = { plan: yield* order(plan), offset };
+  for (const [at, { join, offset }] of postponed.entries()) {
+    postponed[at] = { join: { ...join, right: yield* order(join.right) }, offset };
+  }
+  return { leaves, conditions: conditions.map((one) => tieOf(one, leaves)), postponed };
 }
 
-function isDeeper(plan: QueryPlan, depth: number): boolean {
+/** The leaves are in the order of their offsets. */
+function tieOf(condition: Expression, all: readonly Leaf[]): Tie {
+  const slots = new Set<number>();
+  visitSlots(condition, (slot) => slots.add(slot));
+  const leaves = [...slots].flatMap((slot) => all.findLast(({ offset }) => offset <= slot) ?? []);
+  return { condition, leaves: [...new Set(leaves)] };
+}
+
+/** Whether more joins than that stand on each other. */
+export function isDeeper(plan: QueryPlan, depth: number): boolean {
+  if (plan.kind === "project" || plan.kind === "filter") return isDeeper(plan.input, depth);
   return plan.kind === "join" && (depth === 0 || isDeeper(plan.left, depth - 1));
 }
 
@@ -85,20 +107,13 @@ export function withLeaves(plan: QueryPlan, leaves: Iterator<Leaf, undefined>): 
 }
 
 /** The written order, but a member waits until a condition ties it to one that is joined, or no other is left that one does. */
-export function tiedOrder({ leaves, conditions }: Cluster): readonly Leaf[] {
-  const leafAt: Leaf[] = [];
-  for (const leaf of leaves)
-    leaf.plan.columns.forEach((_, slot) => (leafAt[leaf.offset + slot] = leaf));
-  const neighbours = new Map<Leaf | undefined, (Leaf | undefined)[]>(
-    leaves.map((leaf) => [leaf, []]),
-  );
-  for (const condition of conditions) {
-    const read = new Set<Leaf | undefined>();
-    visitSlots(condition, (slot) => read.add(leafAt[slot]));
-    if (read.size === 2) for (const leaf of read) neighbours.get(leaf)?.push(...read);
+export function tiedOrder({ leaves, conditions }: Omit<Cluster, "postponed">): readonly Leaf[] {
+  const neighbours = new Map<Leaf | undefined, Leaf[]>(leaves.map((leaf) => [leaf, []]));
+  for (const { leaves: read } of conditions) {
+    if (read.length === 2) for (const leaf of read) neighbours.get(leaf)?.push(...read);
   }
   const rest = [...leaves];
-  const tied = new Set<Leaf | undefined>();
+  const tied = new Set<Leaf>();
   return leaves.flatMap(() => {
     const next = rest.splice(
       Math.max(

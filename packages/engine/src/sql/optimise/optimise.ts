@@ -70,7 +70,7 @@ function* optimiseLevel(
     (input) => lockable(mergeProjects(input)),
     (input) => boundsFromJoins(estimateCtes(input, estimator, ctes), estimator),
     (input) => countApart(input, estimator),
-    (input) => orderJoins(driveSemiJoins(dropKnownNotNull(input), estimator), estimator),
+    (input) => driveSemiJoins(dropKnownNotNull(input), estimator),
     pruneColumns,
     (input) => limitEarly(mergeProjects(input)),
     // How it is done: indexes, join algorithms, orders.
@@ -81,6 +81,7 @@ function* optimiseLevel(
   let physical = plan;
   for (const pass of passes) {
     if (pass === pushFilters) physical = yield* bundleConditions(physical);
+    if (pass === pruneColumns) physical = yield* orderJoins(physical, estimator);
     if (pass === withPaths) yield* chooseAhead(physical, estimator);
     physical = pass(physical);
     yield;

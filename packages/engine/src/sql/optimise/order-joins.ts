@@ -1,13 +1,14 @@
 import { assert } from "#base/assert.ts";
+import type { Steps } from "#base/steps.ts";
 import type { Expression, SortKey } from "#sql/bind/expression.ts";
-import { mapInputs } from "#sql/bind/plan-walk.ts";
+import { inputsOf, mapInputs } from "#sql/bind/plan-walk.ts";
 import type { JoinPlan, LimitPlan, QueryPlan } from "#sql/bind/query-plan.ts";
 import { joinCost, sideCost } from "./choose-join.ts";
 import { cost } from "./read-cost.ts";
 import { allOf } from "./conjuncts.ts";
 import { keysBelow, provideOrder } from "./elide-sorts.ts";
 import type { RowEstimator } from "./estimate-rows.ts";
-import { readsOnly, visitSlots } from "./expression-facts.ts";
+import { visitSlots } from "./expression-facts.ts";
 import {
   clusterOf,
   isClusterJoin,
@@ -16,6 +17,7 @@ import {
   withLeaves,
   type Leaf,
   type PostponedJoin,
+  type Tie,
 } from "./join-cluster.ts";
 import { joinKey } from "./join-keys.ts";
 import { boolType, typeOfColumn } from "#sql/bind/type-ref.ts";
@@ -25,6 +27,13 @@ const leavesMax = { withStatistics: 24, without: 12 } as const;
 
 /** In larger ones, only the members with the fewest and the most rows are tried as the first. */
 const triedLeavesMax = 8;
+
+/** Clusters with no more members and columns than these are ordered in one step. */
+const steppedLeavesMin = 4;
+const steppedWidthMin = 200;
+
+/** A large cluster that costs less as it is written stays so: to search for a better order would take longer than to run it. */
+const searchedCostMin = 20_000;
 
 /** A later member comes first only if that costs no more than this share, so that near ties keep the written order. */
 const costShareMax = 0.9;
@@ -44,27 +53,38 @@ interface Page {
  * smallest, those tied by equalities before those that are not. The first is the one that gives fewest rows; where
  * tables have statistics, each is tried and the cheapest order wins. The row comes out in the order in which it was written.
  */
-export function orderJoins(plan: QueryPlan, estimator: RowEstimator, page?: Page): QueryPlan {
+export function* orderJoins(
+  plan: QueryPlan,
+  estimator: RowEstimator,
+  page?: Page,
+): Steps<QueryPlan> {
   if (!isClusterJoin(plan)) {
-    return mapInputs(plan, (input) => orderJoins(input, estimator, pageOf(input, plan, page)));
+    const inputs: QueryPlan[] = [];
+    for (const input of inputsOf(plan)) {
+      inputs.push(yield* orderJoins(input, estimator, pageOf(input, plan, page)));
+    }
+    const ordered = inputs.values();
+    return mapInputs(plan, (input) => ordered.next().value ?? input);
   }
-  const cluster = clusterOf(plan, estimator, (member) => orderJoins(member, estimator));
+  const cluster = yield* clusterOf(plan, estimator, (member) => orderJoins(member, estimator));
   const { leaves, conditions, postponed } = cluster;
-  const finish = (joined: Joined): QueryPlan =>
-    restore(plan, postponed.reduce(withLeftJoin, joined));
   const isLarge =
     leaves.length > leavesMax.withStatistics ||
     (leaves.length > leavesMax.without && !hasStatistics(leaves, estimator));
+  let joined: Joined;
   if (isLarge) {
     const order = tiedOrder(cluster);
-    return postponed.length === 0 && order.every((leaf, at) => leaf === leaves[at])
-      ? withLeaves(plan, leaves.values())
-      : finish(inOrder(order, conditions, estimator));
-  }
-  if (!conditions.some(isLongJunction))
-    return finish(bestOrder(leaves, conditions, estimator, page));
-  const short = conditions.map((one) => (isLongJunction(one) ? standIn(one) : one));
-  return finish(inOrder(bestOrder(leaves, short, estimator, page).order, conditions, estimator));
+    const isAsWritten = postponed.length === 0 && order.every((leaf, at) => leaf === leaves[at]);
+    if (isAsWritten) return withLeaves(plan, leaves.values());
+    joined = yield* inOrder(order, conditions, estimator);
+  } else if (conditions.some(({ condition }) => isLongJunction(condition))) {
+    const short = conditions.map((tie) =>
+      isLongJunction(tie.condition) ? { ...tie, condition: standIn(tie.condition) } : tie,
+    );
+    const { order } = yield* bestOrder(leaves, short, estimator, page);
+    joined = yield* inOrder(order, conditions, estimator);
+  } else joined = yield* bestOrder(leaves, conditions, estimator, page);
+  return restore(plan, postponed.reduce(withLeftJoin, joined));
 }
 
 function isLongJunction(condition: Expression): boolean {
@@ -108,23 +128,35 @@ function hasStatistics(leaves: readonly Leaf[], estimator: RowEstimator): boolea
   );
 }
 
-/** What has been joined so far, and where each slot of the written row stands in it. */
+/** What has been joined so far. */
 interface Joined {
   readonly plan: QueryPlan;
-  readonly places: ReadonlyMap<number, number>;
+  /** The members as they stand in its row. */
+  readonly layout: readonly Leaf[];
   readonly order: readonly Leaf[];
 }
 
-function bestOrder(
+/** Where a slot of the written row stands in the joined one. */
+function placeOf(layout: readonly Leaf[], slot: number): number | undefined {
+  let start = 0;
+  for (const { plan, offset } of layout) {
+    if (slot >= offset && slot < offset + plan.columns.length) return start + slot - offset;
+    start += plan.columns.length;
+  }
+  return undefined;
+}
+
+function* bestOrder(
   leaves: readonly Leaf[],
-  conditions: readonly Expression[],
+  conditions: readonly Tie[],
   estimator: RowEstimator,
   page: Page | undefined,
-): Joined {
+): Steps<Joined> {
   const withMost = (measure: (plan: QueryPlan) => number): Leaf =>
     leaves.reduce((best, leaf) => (measure(leaf.plan) > measure(best.plan) ? leaf : best));
   const smallest = withMost((plan) => -estimator.rows(plan));
-  if (!hasStatistics(leaves, estimator)) return greedy(smallest, leaves, conditions, estimator);
+  if (!hasStatistics(leaves, estimator))
+    return yield* greedy(smallest, leaves, conditions, estimator);
   const firsts =
     leaves.length > triedLeavesMax ? [smallest, withMost((plan) => estimator.rows(plan))] : leaves;
   const members = new Set(leaves.map(({ plan }) => plan));
@@ -133,100 +165,98 @@ function bestOrder(
     const below = costOf(plan.left) + (members.has(plan.right) ? 0 : costOf(plan.right));
     return below + joinCost(plan, estimator) + estimator.rows(plan) * cost.probe;
   };
-  return firsts
-    .map((first) => greedy(first, leaves, conditions, estimator))
-    .map((joined) => ({ joined, cost: costOf(joined.plan) * readShare(joined, page, estimator) }))
-    .reduce((best, order) => (order.cost < best.cost * costShareMax ? order : best)).joined;
+  const tried: { readonly joined: Joined; readonly cost: number }[] = [];
+  if (leaves.length > leavesMax.without) {
+    const written = yield* inOrder(tiedOrder({ leaves, conditions }), conditions, estimator);
+    const writtenCost = costOf(written.plan) * readShare(written, page, estimator);
+    if (writtenCost < searchedCostMin) return written;
+    tried.push({ joined: written, cost: writtenCost });
+  }
+  for (const first of firsts) {
+    const joined = yield* greedy(first, leaves, conditions, estimator);
+    tried.push({ joined, cost: costOf(joined.plan) * readShare(joined, page, estimator) });
+  }
+  return tried.reduce((best, order) => (order.cost < best.cost * costShareMax ? order : best))
+    .joined;
 }
 
 /** Below 1 where the first member has an index in the order of the page, so that the joins can stop early. */
 function readShare(
-  { plan, places }: Joined,
+  { plan, layout }: Joined,
   page: Page | undefined,
   estimator: RowEstimator,
 ): number {
   const key = page?.key;
   const rows = page && estimator.wantedRows(page.limit);
   if (key?.expression.kind !== "column" || rows === undefined) return 1;
-  const slot = places.get(key.expression.slot);
+  const slot = placeOf(layout, key.expression.slot);
   if (slot === undefined) return 1;
   const moved = { ...key, expression: { ...key.expression, slot } };
   if (provideOrder(plan, [moved], true) === undefined) return 1;
   return Math.min(1, (earlyCostFactor * rows) / estimator.rows(plan));
 }
 
-function greedy(
+function* greedy(
   first: Leaf,
   leaves: readonly Leaf[],
-  conditions: readonly Expression[],
+  conditions: readonly Tie[],
   estimator: RowEstimator,
-): Joined {
+): Steps<Joined> {
   let rest = leaves.filter((leaf) => leaf !== first);
-  let open = [...conditions];
-  let joined: Joined = start(first);
+  let open = conditions;
+  let joined = start(first);
   while (rest.length > 0) {
-    let best: { leaf: Leaf; step: Step } | undefined;
-    for (const leaf of rest) {
-      const step = joinWith(joined, leaf, open, estimator);
-      if (best === undefined || step.cost < best.step.cost) best = { leaf, step };
-    }
-    if (best === undefined) break;
-    const { leaf, step } = best;
+    if (leaves.length > steppedLeavesMin || joined.plan.columns.length > steppedWidthMin) yield;
+    const [before, ties] = [joined, open];
+    const step = rest
+      .map((leaf) => joinWith(before, leaf, ties, estimator))
+      .reduce((best, one) => (one.cost < best.cost ? one : best));
     joined = step.joined;
-    open = open.filter((condition) => !step.used.has(condition));
-    rest = rest.filter((other) => other !== leaf);
+    open = open.filter((tie) => !step.used.has(tie));
+    rest = rest.filter((leaf) => leaf !== step.joined.order.at(-1));
   }
   return joined;
 }
 
-function inOrder(
+function* inOrder(
   [first, ...rest]: readonly Leaf[],
-  conditions: readonly Expression[],
+  conditions: readonly Tie[],
   estimator: RowEstimator,
-): Joined {
+): Steps<Joined> {
   assert(first !== undefined, "a join has members");
   let open = conditions;
   let joined = start(first);
   for (const leaf of rest) {
+    yield;
     const step = joinWith(joined, leaf, open, estimator);
     joined = step.joined;
-    open = open.filter((condition) => !step.used.has(condition));
+    open = open.filter((tie) => !step.used.has(tie));
   }
   return joined;
 }
 
 function start(leaf: Leaf): Joined {
-  const places = new Map(leaf.plan.columns.map((_, slot) => [leaf.offset + slot, slot]));
-  return { plan: leaf.plan, places, order: [leaf] };
+  return { plan: leaf.plan, layout: [leaf], order: [leaf] };
 }
 
 interface Step {
   readonly joined: Joined;
-  readonly used: ReadonlySet<Expression>;
+  readonly used: ReadonlySet<Tie>;
   readonly cost: number;
 }
 
-function joinWith(
-  joined: Joined,
-  leaf: Leaf,
-  open: readonly Expression[],
-  estimator: RowEstimator,
-): Step {
+function joinWith(joined: Joined, leaf: Leaf, open: readonly Tie[], estimator: RowEstimator): Step {
   // The side with fewer rows is kept in memory, which is the right one.
   const leafIsProbe = estimator.rows(leaf.plan) > estimator.rows(joined.plan);
   const isDrivenByKeys = leaf.plan.kind === "scan";
-  const swap = leafIsProbe && !isDrivenByKeys;
-  const leafPlaces = start(leaf).places;
-  const left = swap ? { plan: leaf.plan, places: leafPlaces } : joined;
-  const right = swap ? joined : { plan: leaf.plan, places: leafPlaces };
+  const [left, right] =
+    leafIsProbe && !isDrivenByKeys ? [start(leaf), joined] : [joined, start(leaf)];
   const width = left.plan.columns.length;
-  const places = new Map(left.places);
-  right.places.forEach((place, slot) => places.set(slot, width + place));
-  const used = new Set(
-    open.filter((condition) => readsOnly(condition, (slot) => places.has(slot))),
-  );
-  const moved = [...used].map((condition) =>
-    moveSlots(condition, (slot) => places.get(slot) ?? slot),
+  const layout = left.layout.concat(right.layout);
+  const members = new Set(layout);
+  const used = new Set(open.filter(({ leaves }) => leaves.every((one) => members.has(one))));
+  const moved = [...used].map(({ condition }) =>
+    moveSlots(condition, (slot) => placeOf(layout, slot) ?? slot),
   );
   const plan: JoinPlan = {
     kind: "join",
@@ -237,12 +267,12 @@ function joinWith(
     isLateral: false,
     algorithm: "nestedLoop",
     keys: [],
-    columns: [...left.plan.columns, ...right.plan.columns],
+    columns: left.plan.columns.concat(right.plan.columns),
   };
   const isTied = moved.some((condition) => joinKey(condition, width) !== undefined);
   const rows = estimator.rows(plan);
   return {
-    joined: { plan, places, order: [...joined.order, leaf] },
+    joined: { plan, layout, order: [...joined.order, leaf] },
     used,
     cost: isTied ? rows : rows * 1000,
   };
@@ -250,27 +280,30 @@ function joinWith(
 
 function withLeftJoin(joined: Joined, { join, offset }: PostponedJoin): Joined {
   const { plan: left } = joined;
-  const places = new Map(joined.places);
-  const rightOffset = offset + join.left.columns.length;
-  join.right.columns.forEach((_, slot) =>
-    places.set(rightOffset + slot, left.columns.length + slot),
-  );
+  const layout = [
+    ...joined.layout,
+    { plan: join.right, offset: offset + join.left.columns.length },
+  ];
   const condition =
-    join.condition && moveSlots(join.condition, (slot) => places.get(offset + slot) ?? slot);
+    join.condition && moveSlots(join.condition, (slot) => placeOf(layout, offset + slot) ?? slot);
   const columns = [...left.columns, ...join.right.columns];
-  return { ...joined, places, plan: { ...join, left, condition, columns } };
+  return { ...joined, layout, plan: { ...join, left, condition, columns } };
 }
 
 /** A projection that puts the slots back where they were, unless they never moved. */
 function restore(written: JoinPlan, joined: Joined): QueryPlan {
-  const isSame = written.columns.every((_, slot) => joined.places.get(slot) === slot);
+  const places = new Array<number>(written.columns.length);
+  let place = 0;
+  for (const { plan, offset } of joined.layout)
+    plan.columns.forEach((_, slot) => (places[offset + slot] = place++));
+  const isSame = places.every((one, slot) => one === slot);
   if (isSame) return { ...joined.plan, columns: written.columns };
   return {
     kind: "project",
     input: joined.plan,
     expressions: written.columns.map((column, slot) => ({
       kind: "column",
-      slot: joined.places.get(slot) ?? slot,
+      slot: places[slot] ?? slot,
       name: column.name,
       result: typeOfColumn(column),
     })),

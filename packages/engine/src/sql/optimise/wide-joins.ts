@@ -6,6 +6,7 @@ import type { Demand } from "./choose-scan.ts";
 import { planCost, runCost } from "./driven-joins.ts";
 import type { RowEstimator } from "./estimate-rows.ts";
 import { hasSubquery, isTooDeepToRepeat, sizeOf } from "./expression-facts.ts";
+import { isDeeper } from "./join-cluster.ts";
 import { cost } from "./read-cost.ts";
 
 /** As 2,000 rows cost that are found by their keys. Less is not worth reading a whole table, and conflicting with all its writers. */
@@ -19,6 +20,9 @@ const earlyStopFactor = 10;
 
 /** Searches need no memory. What takes their place should need no files. */
 const keptRowsMax = 500_000;
+
+/** Each such join takes several times the stack of a plain one. */
+const depthMax = 32;
 
 /** Nodes and expressions. The second way is compiled in one go, while the query runs. */
 const partsMax = 1_000;
@@ -34,6 +38,7 @@ export function withWideJoin(
   { share }: Demand,
 ): JoinPlan {
   const { right, keys, condition } = hash;
+  if (isDeeper(narrow, depthMax)) return narrow;
   const keptRows = estimator.rows(right);
   if (keptRows > keptRowsMax || !mayRepeat(right) || isVolatilePlan(right)) return narrow;
   if (condition !== undefined && (hasSubquery(condition) || sizeOf(condition) > partsMax)) {
