@@ -44,7 +44,10 @@ export function withWideJoin(
   if (condition !== undefined && (hasSubquery(condition) || sizeOf(condition) > partsMax)) {
     return narrow;
   }
-  const each = planCost(narrow.right, estimator) + (narrow.isLateral ? runCost : 0);
+  const mayEndEarly = narrow.type === "semi" || narrow.type === "anti";
+  const readMax = mayEndEarly ? cost.search + cost.fetch : Infinity;
+  const each =
+    Math.min(planCost(narrow.right, estimator), readMax) + (narrow.isLateral ? runCost : 0);
   const whole = planCost(right, estimator) + keptRows * cost.kept;
   const spent =
     Math.max(spentMin, whole * wholeShare) * (share === undefined ? 1 : earlyStopFactor);

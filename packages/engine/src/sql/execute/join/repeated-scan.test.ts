@@ -52,7 +52,7 @@ test.each([
     const rows = await query(ordered.replace("$posts", "posts"));
     expect(rows).not.toContain("ERROR");
     expect(rows).toBe(await query(ordered.replace("$posts", "indexed")));
-    expect(await rowsRemoved(ordered.replace("$posts", "posts"))).toBeLessThan(140_000);
+    expect(await rowsRemoved(ordered.replace("$posts", "posts"))).toBeLessThan(180_000);
   },
 );
 
@@ -75,9 +75,9 @@ test("a subquery runs once for outer rows with the same values", async () => {
 test("a volatile condition is tested for each row in each run", async () => {
   await query("CREATE SEQUENCE counter");
   await query(
-    `SELECT (SELECT count(*) FROM posts WHERE nextval('counter') > 0 AND author = u.id) FROM users u WHERE id <= 40`,
+    `SELECT (SELECT count(*) FROM posts WHERE nextval('counter') > 0 AND author = u.id) FROM users u WHERE id <= 140`,
   );
-  expect(await query("SELECT currval('counter')")).toContain("40000");
+  expect(await query("SELECT currval('counter')")).toContain("140000");
 });
 
 test("rows for which there is no memory are scanned to the end", async () => {
@@ -93,9 +93,12 @@ test("rows for which there is no memory are scanned to the end", async () => {
       `INSERT INTO t SELECT id + ${from}, up + ${from}, body FROM t WHERE id <= 100`,
     );
   }
-  const sum = "SELECT sum((SELECT length(body) FROM t WHERE up = g)) FROM generate_series(1, 99) g";
-  expect(showResult(await runText(session, sum))).toContain(String(99 * 500 + 9 + 2 * 90));
+  const sum =
+    "SELECT sum((SELECT length(body) FROM t WHERE up = g)) FROM generate_series(1, 150) g";
+  expect(showResult(await runText(session, sum))).toContain(
+    String(150 * 500 + 9 + 2 * 90 + 3 + 9 + 2 * 41),
+  );
   expect(showResult(await runText(session, `EXPLAIN ANALYZE ${sum}`))).toContain(
-    `Removed by Filter: ${99 * 1_499}`,
+    `Removed by Filter: ${150 * 1_499}`,
   );
 });

@@ -21,10 +21,10 @@ import type { Datum, Row } from "#sql/types/datum.ts";
 import { RightRows } from "./right-rows.ts";
 
 /** The first attempt to keep the rows is made at this run, and each further one after four times as many. */
-const firstAttemptRuns = 32;
+const firstAttemptRuns = 128;
 
 /** To keep a row costs as much as to pass so many in a scan. An attempt is given up when it has cost as much as the runs before it. */
-const keptRowCost = 16;
+const keptRowCost = 64;
 
 /** Of the statement's memory. The rows stay until it ends, and other operators need theirs. */
 const memoryShareMax = 0.25;
