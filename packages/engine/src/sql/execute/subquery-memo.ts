@@ -1,6 +1,10 @@
+import type { Expression } from "#sql/bind/expression.ts";
+import { someExpression } from "#sql/bind/expression-walk.ts";
 import { visitOuterColumns } from "#sql/bind/outer-columns.ts";
+import { mapOwnExpressions } from "#sql/bind/plan-walk.ts";
 import type { QueryPlan } from "#sql/bind/query-plan.ts";
 import { isVolatilePlan } from "#sql/bind/volatility.ts";
+import { visitNodes } from "#sql/plan/visit-nodes.ts";
 import type { Datum, Row } from "#sql/types/datum.ts";
 import type { Frame } from "./frame.ts";
 import { datumBytes } from "./memory-account.ts";
@@ -28,8 +32,8 @@ interface Shape<Result> {
 }
 
 /**
- * The results of a correlated or lateral subquery, by the outer values that it reads. Many outer rows often have the same ones, as the orders of
- * one customer do. Only values that are the very same count: 1.0 and 1.00 are equal, but may give different results.
+ * The results of a correlated or lateral subquery, by the outer values that it reads. Many outer rows often have the same ones, as the
+ * orders of one customer do. Only values that are the very same count: 1.0 and 1.00 are equal, but may give different results.
  */
 export class SubqueryMemo<Result> {
   readonly #plan: QueryPlan;
@@ -83,11 +87,25 @@ export class SubqueryMemo<Result> {
 function shapeOf<Result>(plan: QueryPlan): Shape<Result> | undefined {
   const columns = new Map<string, Shape<Result>["columns"][number]>();
   visitOuterColumns(plan, (depth, slot) => columns.set(`${depth} ${slot}`, { depth, slot }));
-  if (columns.size > outerColumnsMax || isVolatilePlan(plan)) return undefined;
+  if (columns.size > outerColumnsMax || isVolatilePlan(plan) || readsSettings(plan))
+    return undefined;
   return {
     columns: [...columns.values()],
     results: new SubqueryResult({ plan }),
   };
+}
+
+/** A `set_config` outside may change them from row to row. */
+function readsSettings(plan: QueryPlan): boolean {
+  const isRead = (one: Expression) => one.kind === "call" && one.fn.name === "current_setting";
+  let isFound = false;
+  visitNodes(plan, (node) =>
+    mapOwnExpressions(node, (expression) => {
+      isFound ||= someExpression(expression, isRead);
+      return expression;
+    }),
+  );
+  return isFound;
 }
 
 function rowAround(frame: Frame | undefined, depth: number): Row | undefined {

@@ -9,7 +9,7 @@ import { hasSubquery, isTooDeepToRepeat, sizeOf } from "./expression-facts.ts";
 import { isDeeper } from "./join-cluster.ts";
 import { cost } from "./read-cost.ts";
 
-/** As 2,000 rows cost that are found by their keys. Less is not worth reading a whole table, and conflicting with all its writers. */
+/** The cost of 2,000 reads by key. To save less, a join does not read a whole table, and conflict with all its writers. */
 const spentMin = 12_000;
 
 /** Of the cost of the hash join's right side, whose columns are often in memory. */

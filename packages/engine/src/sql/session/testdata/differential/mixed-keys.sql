@@ -37,5 +37,7 @@ WITH RECURSIVE steps (n) AS (
   SELECT 1 UNION ALL SELECT max FROM repeats a, LATERAL (SELECT n + a.k AS max FROM steps OFFSET 0) s WHERE a.g IN (1, 5) AND max < 8
 ) SELECT n, count(*) FROM steps GROUP BY 1 ORDER BY 1;
 SELECT g FROM repeats a WHERE NOT EXISTS (SELECT DISTINCT ON (t) u FROM repeats b WHERE b.g = a.g + 80) ORDER BY 1;
+SELECT g, set_config('app.row', g::text, true), (SELECT current_setting('app.row') || k) FROM repeats;
 CREATE SEQUENCE draws;
+SELECT count(DISTINCT c) FROM (SELECT nextval('draws'), (SELECT currval('draws') + k * 0) AS c FROM repeats) x;
 SELECT count(DISTINCT (SELECT nextval('draws') + coalesce(k, 0) * 0)) FROM repeats;
