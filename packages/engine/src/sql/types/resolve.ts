@@ -1,6 +1,7 @@
-import { SqlError } from "#base/errors.ts";
+import { notSupported, SqlError } from "#base/errors.ts";
 import type { SqlErrorFields } from "#base/errors.ts";
 import { absent } from "./absent-names.ts";
+import { withAbsent } from "./absent-overloads.ts";
 import { oids } from "./builtin-types.ts";
 import { bindCast, canCastImplicitly } from "./cast.ts";
 import { SqlArray } from "./datum.ts";
@@ -174,18 +175,25 @@ export function resolveFunction(
   if (exactMatch !== undefined) return settle(exactMatch, argTypes, options);
   const asCast = resolveAsCast(name, argTypes);
   if (asCast !== undefined) return asCast;
-  const chosen = choose(preferPlain(candidates), argTypes);
+  const all = withAbsent("function", name, argTypes.length, preferPlain(candidates));
+  const chosen = choose(all, argTypes);
   if (chosen === "none") throw noSuchFunction(name, argTypes, options);
   if (chosen === "many") {
     throw new SqlError(
       "ambiguous_function",
-      `function ${name}(${argTypes.map((oid) => formatType(oid)).join(", ")}) is not unique`,
+      `function ${shownCall(name, argTypes)} is not unique`,
       positioned(options.position, {
         hint: "Could not choose a best candidate function. You might need to add explicit type casts.",
       }),
     );
   }
+  if ("isAbsent" in chosen)
+    throw notSupported(shownCall(name, chosen.argTypes), { position: options.position });
   return settle(chosen, argTypes, options);
+}
+
+function shownCall(name: string, argTypes: readonly number[]): string {
+  return `${name}(${argTypes.map((oid) => formatType(oid)).join(", ")})`;
 }
 
 /** Of overloads with the same types once spread out, the one that is not variadic stays. */
@@ -234,10 +242,9 @@ function resolveAsCast(name: string, argTypes: readonly number[]): ResolvedCall 
 function noSuchFunction(name: string, argTypes: readonly number[], options: CallOptions): SqlError {
   const missing = absent("function", name, options.position);
   if (missing !== undefined) return missing;
-  const list = argTypes.map((oid) => formatType(oid)).join(", ");
   return new SqlError(
     "undefined_function",
-    `function ${name}(${list}) does not exist`,
+    `function ${shownCall(name, argTypes)} does not exist`,
     positioned(options.position, {
       hint: "No function matches the given name and argument types. You might need to add explicit type casts.",
     }),
@@ -440,9 +447,13 @@ export function resolveOperator(
   position?: number,
 ): ResolvedCall<ScalarFunction> {
   const given = left === undefined ? [right] : [left, right];
-  const overloads = registry.operators(symbol);
-  const fits = (overload: ScalarFunction): boolean => overload.argTypes.length === given.length;
-  const chosen = findExactOperator(overloads, given) ?? choose(overloads.filter(fits), given);
+  const overloads = withAbsent("operator", symbol, given.length, registry.operators(symbol));
+  const chosen =
+    findExactOperator(overloads, given) ??
+    choose(
+      overloads.filter(({ argTypes }) => argTypes.length === given.length),
+      given,
+    );
   if (chosen === "none" || chosen === "many") {
     const shown =
       left === undefined
@@ -470,6 +481,10 @@ export function resolveOperator(
       }),
     );
   }
+  if ("isAbsent" in chosen) {
+    const shown = chosen.argTypes.map((oid) => formatType(oid)).join(` ${symbol} `);
+    throw notSupported(`operator ${shown}`, { position });
+  }
   const settled = settlePolymorphicTypes(given, chosen.argTypes, chosen.returnType);
   if (typeof settled === "string") {
     throw new SqlError("datatype_mismatch", settled, positioned(position, {}));
@@ -486,10 +501,10 @@ export function resolveOperator(
 }
 
 /** An unknown literal beside a typed operand is first taken to be of the same type. */
-function findExactOperator(
-  overloads: readonly ScalarFunction[],
+function findExactOperator<C extends { readonly argTypes: readonly number[] }>(
+  overloads: readonly C[],
   given: readonly number[],
-): ScalarFunction | undefined {
+): C | undefined {
   const [left, right] = given;
   let wanted = given;
   if (left !== undefined && right !== undefined) {
