@@ -6,7 +6,7 @@ import { Jsonb, type Datum, type JsonValue } from "./datum.ts";
 import { any, anyelement, json, jsonb, polymorphicAggregate } from "./define.ts";
 import type { Accumulator, AggregateFunction, CallTypes, EvalContext } from "./function.ts";
 import { jsonTextSteps, jsonValueSteps } from "./json-conversion-steps.ts";
-import { jsonTextOf, toJsonValue } from "./json-conversion.ts";
+import { jsonKeyOf, jsonTextOf, toJsonValue } from "./json-conversion.ts";
 import { formatJson, jsonObject, jsonObjectSteps } from "./json-text.ts";
 import { isLargeValue, oneGoPartsMax, type LargeValue } from "./nested-steps.ts";
 import { isArrayType } from "./type.ts";
@@ -55,8 +55,7 @@ class JoinedTexts {
 
 function keyText(typeOid: number, key: Datum, context: EvalContext): string {
   if (key === null) throw new SqlError("invalid_parameter_value", "field name must not be null");
-  const value = toJsonValue(typeOid, key, context);
-  return typeof value === "string" ? value : formatJson(value);
+  return jsonKeyOf(typeOid, key, 1, context);
 }
 
 /**

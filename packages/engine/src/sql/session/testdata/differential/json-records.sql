@@ -91,3 +91,8 @@ with x as (select * from json_to_recordset('[{"a":1},{"a":2}]') as x(a int)) sel
 select * from json_to_record('{"a":"x"}') as x(a int);
 select a.*, b.* from json_to_record('{"a":1}') as a(a int), json_to_record('{"a":2}') as b(a int);
 drop table made;
+SELECT json_object_agg('{}'::jsonb, 1);
+SELECT jsonb_object_agg('"a"'::json, 1);
+SELECT json_object_agg(ARRAY[1], 1);
+SELECT jsonb_object_agg(ROW(1, 2), 1);
+SELECT json_object_agg(1.50, 1), jsonb_object_agg(true, 1), json_object_agg(timestamp '2024-01-02 03:04', 1), jsonb_object_agg(1e30::float8, 1), json_object_agg('NaN'::real, 1);
