@@ -139,10 +139,11 @@ const keepLayout = layoutKeeper();
 
 /** The world of one statement's expressions; the functions of pg-catalog see all of it. */
 export class StatementContext implements EvalContext {
-  /** These three change only by `setConfig`. */
+  /** These four change only by `setConfig`. */
   format: FormatSettings;
   catalog: CatalogLookup;
   session: SessionFacts;
+  hasChangedSettings = false;
   readonly snapshot: CatalogSnapshot;
   readonly transactionTimestamp: bigint;
   readonly statementTimestamp: bigint;
@@ -183,6 +184,7 @@ export class StatementContext implements EvalContext {
     this.format = format;
     this.catalog = catalog;
     this.session = session;
+    this.hasChangedSettings = true;
   }
 
   requireDomain(domainOid: number, datum: Datum): void {

@@ -1,13 +1,11 @@
-import type { Expression } from "#sql/bind/expression.ts";
-import { someExpression } from "#sql/bind/expression-walk.ts";
 import { visitOuterColumns } from "#sql/bind/outer-columns.ts";
-import { mapOwnExpressions } from "#sql/bind/plan-walk.ts";
 import type { QueryPlan } from "#sql/bind/query-plan.ts";
 import { isVolatilePlan } from "#sql/bind/volatility.ts";
-import { visitNodes } from "#sql/plan/visit-nodes.ts";
 import type { Datum, Row } from "#sql/types/datum.ts";
 import type { Frame } from "./frame.ts";
 import { datumBytes } from "./memory-account.ts";
+import { StatementContext } from "./statement-context.ts";
+import type { StatementRun } from "./statement-run.ts";
 import { SubqueryResult } from "./subquery-results.ts";
 
 /** A subquery that has run less often is not looked at. */
@@ -51,7 +49,7 @@ export class SubqueryMemo<Result> {
     if (this.#runCount <= unkeptRuns && this.#runCount++ === unkeptRuns)
       this.#shape = shapeOf(this.#plan);
     const columns = this.#shape?.columns;
-    if (columns === undefined) return undefined;
+    if (columns === undefined || hasChangedSettings(frame.run)) return undefined;
     let key = "";
     for (const { depth, slot } of columns) {
       const value = (depth === 1 ? row : rowAround(frame, depth - 1))?.[slot];
@@ -87,25 +85,16 @@ export class SubqueryMemo<Result> {
 function shapeOf<Result>(plan: QueryPlan): Shape<Result> | undefined {
   const columns = new Map<string, Shape<Result>["columns"][number]>();
   visitOuterColumns(plan, (depth, slot) => columns.set(`${depth} ${slot}`, { depth, slot }));
-  if (columns.size > outerColumnsMax || isVolatilePlan(plan) || readsSettings(plan))
-    return undefined;
+  if (columns.size > outerColumnsMax || isVolatilePlan(plan)) return undefined;
   return {
     columns: [...columns.values()],
     results: new SubqueryResult({ plan }),
   };
 }
 
-/** A `set_config` outside may change them from row to row. */
-function readsSettings(plan: QueryPlan): boolean {
-  const isRead = (one: Expression) => one.kind === "call" && one.fn.name === "current_setting";
-  let isFound = false;
-  visitNodes(plan, (node) =>
-    mapOwnExpressions(node, (expression) => {
-      isFound ||= someExpression(expression, isRead);
-      return expression;
-    }),
-  );
-  return isFound;
+/** A `set_config` outside may change the time zone, or what `current_setting` gives, from row to row. */
+function hasChangedSettings({ context }: StatementRun): boolean {
+  return context instanceof StatementContext && context.hasChangedSettings;
 }
 
 function rowAround(frame: Frame | undefined, depth: number): Row | undefined {
