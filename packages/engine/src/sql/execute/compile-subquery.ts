@@ -191,6 +191,21 @@ function compileQuantified(
     return result;
   };
 
+  /** Reads no further than the row that decides. */
+  const testBatches = async (
+    values: Row,
+    batches: AsyncIterable<Batch>,
+    frame: Frame,
+  ): Promise<Datum> => {
+    let result: Datum = !decisive;
+    for await (const batch of batches) {
+      const outcome = await testRows(values, batch, frame);
+      if (outcome === decisive) return outcome;
+      if (outcome === null) result = null;
+    }
+    return result;
+  };
+
   const load = async (frame: Frame): Promise<QuantifiedRows> => {
     const { rows, bytes } = await collectRows(operator, frame, rowBytes);
     if (keys === undefined) return { rows, bytes, table: undefined, rowsWithNulls: [] };
@@ -211,12 +226,14 @@ function compileQuantified(
       const known = frame.subqueryResult(expression, row);
       if (known !== undefined) return known;
       const values = evaluateAll(operands, row, frame);
-      return suspend(async () => {
-        const held = await load(new Frame(frame.run, frame, row));
-        const result = await testRows(values, held.rows, frame);
-        frame.run.memory.shrink(held.bytes);
-        frame.keepSubqueryResult(expression, row, result);
+      const result = andThen(frame.pacer.paceAfter(callTicks), () => {
+        const found = shortRun(operator, new Frame(frame.run, frame, row));
+        return isAtHand(found) ? testRows(values, found, frame) : testBatches(values, found, frame);
       });
+      const keep = (value: Datum): void => frame.keepSubqueryResult(expression, row, value);
+      if (result instanceof Promise) return suspend(async () => keep(await result));
+      keep(result);
+      return result;
     };
   }
   const kept = new SubqueryResult<QuantifiedRows>(expression);
