@@ -1,5 +1,11 @@
 import { andThen, type Eventual } from "#base/and-then.ts";
-import type { DeletePlan, ModifyPlan, QueryPlan, UpdatePlan } from "#sql/bind/query-plan.ts";
+import type {
+  DeletePlan,
+  JoinPlan,
+  ModifyPlan,
+  QueryPlan,
+  UpdatePlan,
+} from "#sql/bind/query-plan.ts";
 import { unreachable } from "#base/assert.ts";
 import { batchBytesMax } from "./batch-bytes.ts";
 import type { Frame } from "./frame.ts";
@@ -318,8 +324,19 @@ class RowUpdate {
 
 /** A scan finds each row once, whatever is done with it afterwards row by row. */
 function findsRowsOnce(source: QueryPlan): boolean {
+  if (source.kind === "join") return repeatsNoLeftRow(source) && findsRowsOnce(source.left);
   const isRowByRow = source.kind === "project" || source.kind === "filter";
   return isRowByRow ? findsRowsOnce(source.input) : source.kind === "scan";
+}
+
+/** Semi and anti joins repeat none, nor does a left join with groups by all their keys. */
+function repeatsNoLeftRow({ type, right, keys }: JoinPlan): boolean {
+  if (type === "semi" || type === "anti") return true;
+  if (type !== "left" || right.kind !== "aggregate" || right.groupingSets !== undefined)
+    return false;
+  return right.groups.every((_, slot) =>
+    keys.some((key) => key.right.kind === "column" && key.right.slot === slot),
+  );
 }
 
 class RowDeletion {

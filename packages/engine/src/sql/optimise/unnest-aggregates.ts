@@ -12,9 +12,10 @@ import type {
   OutputColumn,
   ProjectPlan,
   QueryPlan,
+  UpdatePlan,
 } from "#sql/bind/query-plan.ts";
 import { boolType, outputColumn } from "#sql/bind/type-ref.ts";
-import { isVolatilePlan } from "#sql/bind/volatility.ts";
+import { isVolatile, isVolatilePlan } from "#sql/bind/volatility.ts";
 import { withoutWidening } from "#sql/plan/widening.ts";
 import type { EvalContext } from "#sql/types/function.ts";
 import { allOf, conjunctsOf } from "./conjuncts.ts";
@@ -55,6 +56,10 @@ export function unnestAggregates(
   context: EvalContext,
 ): QueryPlan {
   const mapped = mapInputs(plan, (input) => unnestAggregates(input, estimator, context));
+  if (mapped.kind === "modify" && mapped.modify.kind === "update") {
+    const modify = unnestInUpdate(mapped.modify, estimator, context);
+    return modify === undefined ? mapped : { ...mapped, modify };
+  }
   const node = mapped.kind === "join" ? asFilter(mapped) : mapped;
   const isApt = node?.kind === "project" || node?.kind === "filter" || node?.kind === "aggregate";
   return (isApt ? unnestIn(node, estimator, context) : undefined) ?? mapped;
@@ -76,32 +81,21 @@ function unnestIn(
   context: EvalContext,
 ): QueryPlan | undefined {
   const width = plan.input.columns.length;
-  let { input } = plan;
-  let joinCount = 0;
   const rows = once(() => evaluatedRows(plan, estimator));
   const hasManyRows = (): boolean => rows() >= manyRowsMin;
-  const joinFor = (subquery: Subquery): Joined | undefined => {
+  const joinFor = (outer: QueryPlan, subquery: Subquery): Joined | undefined => {
     const shape = groupedShape(subquery, context);
-    if (shape === undefined) return hasManyRows() ? joinRow(input, subquery) : undefined;
+    if (shape === undefined) return hasManyRows() ? joinRow(outer, subquery) : undefined;
     if (subquery.mode === "exists" && !hasManyRows()) {
       const scansMuch = mayReadLargeTable(shape.input, estimator) && !isIndexed(shape);
       if (!scansMuch || rows() <= scansMax) return undefined;
     }
-    return isWorthIt(input, shape, estimator) ? joinGroups(input, subquery, shape) : undefined;
+    return isWorthIt(outer, shape, estimator) ? joinGroups(outer, subquery, shape) : undefined;
   };
-  /** `isGuarded`: the expression is not computed for every row. */
-  const replace = (expression: Expression, isGuarded: boolean): Expression => {
-    const guardsParts = isGuarded || guardingKinds.has(expression.kind);
-    const inner = mapChildren(expression, (part) => replace(part, guardsParts));
-    if (inner.kind !== "subquery" || !inner.isCorrelated || joinCount === joinsMax) return inner;
-    const joined = joinFor(inner);
-    if (joined === undefined || (isGuarded && !joined.isByColumns)) return inner;
-    joinCount++;
-    input = joined.plan;
-    return joined.value;
-  };
+  const joins = new SubqueryJoins(plan.input, joinFor);
   // An aggregate may have a FILTER.
-  const own = mapOwnExpressions(plan, (one) => replace(one, plan.kind === "aggregate"));
+  const own = mapOwnExpressions(plan, (one) => joins.replace(one, plan.kind === "aggregate"));
+  const input = joins.plan;
   if (input === plan.input) return undefined;
   if (own.kind === "project" || own.kind === "aggregate") return { ...own, input };
   if (own.kind !== "filter") return undefined;
@@ -111,6 +105,65 @@ function unnestIn(
     expressions: own.columns.slice(0, width).map(slotOf),
     columns: own.columns,
   };
+}
+
+/**
+ * A backfill: `UPDATE customers c SET spent = (SELECT sum(cents) FROM orders WHERE customer_id = c.id)`. A writer conflicts with all who change
+ * what it has read, so this reads the whole table only where its searches would read most of it.
+ */
+function unnestInUpdate(
+  update: UpdatePlan,
+  estimator: RowEstimator,
+  context: EvalContext,
+): UpdatePlan | undefined {
+  const values = update.assignments.map(({ value }) => value);
+  if (!values.some(hasSubquery) || values.some(isVolatile)) return undefined;
+  if (estimator.tableRows(update.table) === undefined) return undefined;
+  const rows = estimator.rows(pushFilters(update.source));
+  if (rows < manyRowsMin) return undefined;
+  const joins = new SubqueryJoins(update.source, (outer, subquery) => {
+    const shape = groupedShape(subquery, context);
+    if (shape === undefined || !reachesMost(rows, shape, estimator)) return undefined;
+    const joined = joinGroups(outer, subquery, shape);
+    // Rows are locked in the order in which they come.
+    return joined && { ...joined, plan: { ...joined.plan, keepsOrder: true } };
+  });
+  // Nothing may be computed from a row before it is locked, which is what a guard asks for, too.
+  const assignments = update.assignments.map((one) => ({
+    ...one,
+    value: joins.replace(one.value, true),
+  }));
+  return joins.plan === update.source ? undefined : { ...update, source: joins.plan, assignments };
+}
+
+/** A plan, which gets a join for each subquery that is replaced in the expressions over its rows. */
+class SubqueryJoins {
+  plan: QueryPlan;
+  readonly #joinFor: (outer: QueryPlan, subquery: Subquery) => Joined | undefined;
+  /** The values, by the identities of their subqueries. */
+  readonly #values = new Map<object, Expression>();
+
+  constructor(
+    plan: QueryPlan,
+    joinFor: (outer: QueryPlan, subquery: Subquery) => Joined | undefined,
+  ) {
+    this.plan = plan;
+    this.#joinFor = joinFor;
+  }
+
+  /** `isGuarded`: the expression is not computed for every row. */
+  replace(expression: Expression, isGuarded: boolean): Expression {
+    const guardsParts = isGuarded || guardingKinds.has(expression.kind);
+    const inner = mapChildren(expression, (part) => this.replace(part, guardsParts));
+    if (inner.kind !== "subquery" || !inner.isCorrelated) return inner;
+    const known = inner.identity && this.#values.get(inner.identity);
+    if (known !== undefined || this.#values.size === joinsMax) return known ?? inner;
+    const joined = this.#joinFor(this.plan, inner);
+    if (joined === undefined || (isGuarded && !joined.isByColumns)) return inner;
+    this.#values.set(inner.identity ?? {}, joined.value);
+    this.plan = joined.plan;
+    return joined.value;
+  }
 }
 
 /** How many rows get as far as the plan's subqueries. */
@@ -249,16 +302,20 @@ interface GroupedShape extends CorrelatedRows {
 }
 
 /** Matches EXISTS, and project (aggregate without groups), over rows where the outer row only appears in equalities. */
-function groupedShape({ mode, plan }: Subquery, context: EvalContext): GroupedShape | undefined {
+function groupedShape(
+  { mode, plan, result }: Subquery,
+  context: EvalContext,
+): GroupedShape | undefined {
   if (plan.kind !== "project" || !isMovable(plan)) return undefined;
   if (mode === "exists") {
     const rows = correlatedRows(plan.input);
     const [value, valueOfNone] = [truth(true), truth(false)];
     return rows && { ...rows, aggregates: [], aggregateColumns: [], value, valueOfNone };
   }
-  const [value] = plan.expressions;
-  const { input: aggregate } = plan;
-  if (mode !== "scalar" || aggregate.kind !== "aggregate") return undefined;
+  const { input: aggregate, expressions: fields } = plan;
+  if ((mode !== "scalar" && mode !== "row") || aggregate.kind !== "aggregate") return undefined;
+  const value: Expression | undefined =
+    mode === "row" ? { kind: "row", fields, result } : fields[0];
   if (value === undefined || hasSubquery(value)) return undefined;
   const { groups, groupingSets, groupingCalls, aggregates, columns } = aggregate;
   if (groups.length + groupingCalls.length > 0 || groupingSets !== undefined) return undefined;
@@ -269,9 +326,11 @@ function groupedShape({ mode, plan }: Subquery, context: EvalContext): GroupedSh
   const rows = correlatedRows(aggregate.input);
   if (rows === undefined || planMentionsOuterRow({ ...aggregate, input: rows.input }))
     return undefined;
-  const valueOfNone = mapColumns(value, ({ slot, expression: { result } }) => {
-    const call = aggregates[slot];
-    return call && { kind: "constant", value: call.fn.newAccumulator().result(context), result };
+  const valueOfNone = mapColumns(value, ({ slot, expression }) => {
+    const ofNone = aggregates[slot]?.fn.newAccumulator().result(context);
+    return ofNone === undefined
+      ? undefined
+      : { kind: "constant", value: ofNone, result: expression.result };
   });
   return { ...rows, aggregates, aggregateColumns: columns, value, valueOfNone };
 }
@@ -340,17 +399,25 @@ function isWorthIt(
   if (scan.kind !== "scan" || !isIndexed({ keys, input }))
     return outerRows * innerRows > 2 * (outerRows + innerRows);
   const searches = outerRows * Math.min(indexedRunCostRows, innerRows);
-  if (searches > 2 * (outerRows + innerRows)) return true;
+  return (
+    searches > 2 * (outerRows + innerRows) || reachesMost(outerRows, { keys, input }, estimator)
+  );
+}
+
+/** Few outer rows may still reach most of the inner ones, and an index gives those one by one. */
+function reachesMost(
+  outerRows: number,
+  { keys, input }: CorrelatedRows,
+  estimator: RowEstimator,
+): boolean {
+  const scan = input.kind === "filter" ? input.input : input;
+  if (scan.kind !== "scan" || estimator.tableRows(scan.table) === undefined) return false;
+  const innerRows = estimator.rows(input);
   if (innerRows < manyRowsMin) return false;
-  // Few outer rows may still reach most of the inner ones, and an index gives those one by one.
   const on = keys.map(({ inner }) => inner);
   const groups = estimator.rows({ kind: "distinct", input, on, columns: input.columns });
   const foundRows = (outerRows * innerRows) / Math.max(1, groups);
-  return (
-    estimator.tableRows(scan.table) !== undefined &&
-    foundRows >= manyRowsMin &&
-    foundRows > foundShareMax * innerRows
-  );
+  return foundRows >= manyRowsMin && foundRows > foundShareMax * innerRows;
 }
 
 function mayReadLargeTable(plan: QueryPlan, estimator: RowEstimator): boolean {
