@@ -1,6 +1,7 @@
-import { existsSync, mkdtempSync, readFileSync, rmSync } from "node:fs";
+import { mkdtempSync, readFileSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
+import { startPostgresServer } from "../scripts/lib/postgres.mjs";
 import { endedAnyway } from "./interruption.ts";
 import { cpuSeconds, sleep } from "./observe.ts";
 import { execute, root } from "./process.ts";
@@ -12,28 +13,20 @@ export interface Target {
   stop(): Promise<void>;
 }
 
-const yardstick = join(root, "../shared/yardstick/postgres.sh");
-
 /** PostgreSQL alone, or a primary that waits for one of two standbys before it acknowledges. */
 export async function startPostgres(mode: "single" | "sync", port: number): Promise<Target> {
-  if (!existsSync(yardstick)) {
+  const server = await startPostgresServer({
+    port,
+    settings: { max_connections: "300", shared_buffers: "512MB" },
+    standbyCount: mode === "sync" ? 2 : 0,
+  });
+  if (server === undefined) {
     throw new Error(
-      `no PostgreSQL yardstick at ${yardstick}; --only holofusion measures without it`,
+      "no PostgreSQL server under /usr/lib/postgresql; install the package postgresql",
     );
   }
-  const folder = mkdtempSync(join(tmpdir(), `holo-bench-pg-${mode}-`));
-  const stop = endedAnyway(async () => {
-    await execute("bash", [yardstick, "stop", folder]);
-    rmSync(folder, { recursive: true, force: true });
-  });
-  try {
-    const { stdout } = await execute("bash", [yardstick, "start", mode, folder, String(port)]);
-    const url = stdout.trim().split("\n").at(-1) ?? "";
-    return { name: mode === "sync" ? "PostgreSQL sync" : "PostgreSQL", url, stop };
-  } catch (error) {
-    await stop();
-    throw error;
-  }
+  const name = mode === "sync" ? "PostgreSQL sync" : "PostgreSQL";
+  return { name, url: server.url, stop: endedAnyway(server.stop) };
 }
 
 export interface HoloCluster extends Target {

@@ -1,6 +1,6 @@
 import { spawnSync } from "node:child_process";
 import { randomInt } from "node:crypto";
-import { chmodSync, mkdtempSync, rmSync } from "node:fs";
+import { appendFileSync, chmodSync, mkdtempSync, rmSync } from "node:fs";
 import { createServer } from "node:net";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
@@ -29,50 +29,60 @@ function runAsPostgres(program, args) {
 }
 
 /**
- * Starts a throw-away PostgreSQL on loopback for the differential tests. Undefined when there is
- * no PostgreSQL here; those tests then say that they were skipped.
+ * Starts a throw-away PostgreSQL on loopback. Undefined when there is no PostgreSQL here. With standbys, which take the ports
+ * behind its own, a commit waits for one of them.
+ *
+ * @param {{ port: number, settings: Readonly<Record<string, string>>, standbyCount?: number }} options
  */
-export async function startOracle() {
+export async function startPostgresServer({ port, settings, standbyCount = 0 }) {
   const bin = await findPostgres();
   if (bin === undefined) return undefined;
-  const folder = mkdtempSync(join(tmpdir(), "holo-oracle-"));
-  const data = join(folder, "data");
+  const folder = mkdtempSync(join(tmpdir(), "holo-postgres-"));
   if (process.getuid?.() === 0) {
     spawnSync("chown", ["postgres", folder]);
     chmodSync(folder, 0o755);
   }
-  const port = await freePort();
-  runAsPostgres(join(bin, "initdb"), [
-    "-D",
-    data,
-    "-U",
-    "postgres",
-    "-A",
-    "trust",
-    "--locale=C.UTF-8",
-    "-E",
-    "UTF8",
-  ]);
-  // Autovacuum would change plans and the order of the catalog's rows, and with them answers, at moments of its own.
-  const settings = `-p ${port} -c listen_addresses=127.0.0.1 -c unix_socket_directories=${folder} -c fsync=off -c jit=off -c autovacuum=off`;
-  runAsPostgres(join(bin, "pg_ctl"), [
-    "-w",
-    "-D",
-    data,
-    "-l",
-    join(folder, "log"),
-    "-o",
-    settings,
-    "start",
-  ]);
-  return {
-    url: `postgresql://postgres@127.0.0.1:${port}/postgres`,
-    stop() {
-      try {
-        runAsPostgres(join(bin, "pg_ctl"), ["-w", "-D", data, "-m", "immediate", "stop"]);
-      } finally {
-        rmSync(folder, { recursive: true, force: true });
-      }
-    },
+  const run = (program, ...args) => runAsPostgres(join(bin, program), args);
+  const started = [];
+  const start = (data, ownPort) => {
+    run("pg_ctl", "-w", "-D", data, "-l", `${data}.log`, "-o", `-p ${ownPort}`, "start");
+    started.push(data);
   };
+  const stop = () => {
+    try {
+      for (const data of started.splice(0))
+        run("pg_ctl", "-w", "-D", data, "-m", "immediate", "stop");
+    } finally {
+      rmSync(folder, { recursive: true, force: true });
+    }
+  };
+  const lines = Object.entries({
+    listen_addresses: "127.0.0.1",
+    unix_socket_directories: folder,
+    synchronous_standby_names: standbyCount > 0 ? "ANY 1 (*)" : "",
+    ...settings,
+  }).map(([name, value]) => `${name} = '${value}'\n`);
+  const url = `postgresql://postgres@127.0.0.1:${port}/postgres`;
+  try {
+    const primary = join(folder, "primary");
+    run("initdb", "-D", primary, "-U", "postgres", "-A", "trust", "--locale=C.UTF-8", "-E", "UTF8");
+    appendFileSync(join(primary, "postgresql.conf"), lines.join(""));
+    start(primary, port);
+    for (let number = 1; number <= standbyCount; number++) {
+      const standby = join(folder, `standby${number}`);
+      run("pg_basebackup", "-d", url, "-D", standby, "--write-recovery-conf", "--checkpoint=fast");
+      start(standby, port + number);
+    }
+  } catch (error) {
+    stop();
+    throw error;
+  }
+  return { url, stop };
+}
+
+/** For the differential tests. Without a PostgreSQL, they say that they were skipped. */
+export async function startOracle() {
+  // Autovacuum would change plans and the order of the catalog's rows, and with them answers, at moments of its own.
+  const settings = { fsync: "off", jit: "off", autovacuum: "off" };
+  return startPostgresServer({ port: await freePort(), settings });
 }
