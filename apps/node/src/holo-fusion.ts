@@ -16,10 +16,6 @@ setFlagsFromString("--no-allocation-site-pretenuring");
 // load makes little else, and would collect three times a second.
 setFlagsFromString("--heap-growing-percent=200");
 
-// When a node falls idle, V8 collects all garbage two or three times, for 0.15 s each. The first time gives the memory back.
-// Later versions do not know the flag.
-if (process.versions.node.startsWith("20.")) setFlagsFromString("--memory-reducer-single-gc");
-
 // What a node writes is for its own user, as PostgreSQL has it.
 process.umask(0o077);
 
