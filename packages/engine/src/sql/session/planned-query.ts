@@ -126,6 +126,7 @@ export class PlannedQuery {
   #variants: { readonly plans: Map<string, PlannedQuery>; readonly path: string } | undefined;
   #parts: CompiledParts | undefined;
   #operator: Operator | undefined;
+  #skipsLocked: boolean | undefined;
   #insertsMany: boolean | undefined;
   #leavesRowsFree: boolean | undefined;
   #removesFrom: readonly TableDescriptor[] | undefined;
@@ -296,11 +297,10 @@ export class PlannedQuery {
 
   /** It has SKIP LOCKED somewhere. */
   get skipsLocked(): boolean {
-    return (
+    return (this.#skipsLocked ??=
       countOf(this.plan, "lockRows", ({ locks }) =>
         locks.some(({ conflict }) => conflict === "skip"),
-      ) > 0
-    );
+      ) > 0);
   }
 
   /** Its rows may be written ahead. */
