@@ -126,6 +126,7 @@ export class PlannedQuery {
   #variants: { readonly plans: Map<string, PlannedQuery>; readonly path: string } | undefined;
   #parts: CompiledParts | undefined;
   #operator: Operator | undefined;
+  #modifyCount: number | undefined;
   #skipsLocked: boolean | undefined;
   #insertsMany: boolean | undefined;
   #leavesRowsFree: boolean | undefined;
@@ -292,7 +293,8 @@ export class PlannedQuery {
 
   /** The table that it changes, unless a WITH query changes one, too. */
   get onlyChanged(): TableDescriptor | undefined {
-    return countOf(this.plan, "modify") === 1 ? this.modify?.table : undefined;
+    this.#modifyCount ??= countOf(this.plan, "modify");
+    return this.#modifyCount === 1 ? this.modify?.table : undefined;
   }
 
   /** It has SKIP LOCKED somewhere. */
