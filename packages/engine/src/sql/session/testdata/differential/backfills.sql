@@ -34,3 +34,4 @@ SELECT * FROM state;
 -- ANY and ALL over the rows of each outer row, in one batch and in several, with nulls before and behind the row that decides.
 SELECT id, 50 > ALL (SELECT cents FROM sales WHERE buyer = b.id), 60 < ANY (SELECT cents FROM sales WHERE buyer = b.id) FROM buyers b WHERE id < 300;
 SELECT n, n > ALL (SELECT cents FROM sales WHERE id > n), n >= ALL (SELECT id FROM sales WHERE id > n - 2000), n = ANY (SELECT nullif(id, 5) FROM sales WHERE id <= n + 1) FROM unnest(ARRAY[NULL, 0, 5, 99, 100, 3000, 8999, 9000, 9001]) n;
+SELECT n, n >= ALL (SELECT nullif(g, 1) FROM generate_series(1, 5000 + 0 * n) g), n = ANY (SELECT nullif(g, 1) FROM generate_series(1, 5000 + 0 * n) g) FROM unnest(ARRAY[4999, 5000, 5001]) n;

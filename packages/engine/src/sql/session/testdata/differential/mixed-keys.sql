@@ -41,4 +41,4 @@ SELECT g, set_config('app.row', g::text, true), (SELECT current_setting('app.row
 CREATE SEQUENCE draws;
 SELECT count(DISTINCT c) FROM (SELECT nextval('draws'), (SELECT currval('draws') + k * 0) AS c FROM repeats) x;
 SELECT count(DISTINCT (SELECT nextval('draws') + coalesce(k, 0) * 0)) FROM repeats;
-SELECT g, set_config('timezone', CASE g % 2 WHEN 0 THEN 'UTC' ELSE 'Asia/Tokyo' END, true), (SELECT timestamptz '2024-01-01 00:00+00' + k * interval '1 hour')::text, (SELECT extract(hour FROM timestamptz '2024-01-01 00:00+00' + k * interval '1 hour')) FROM repeats;
+SELECT g, set_config('timezone', CASE WHEN g % 11 < 5 THEN 'UTC' ELSE 'Asia/Tokyo' END, true), (SELECT extract(hour FROM to_timestamp(k))) FROM (SELECT g, g % 3 AS k FROM generate_series(1, 200) g OFFSET 0) x;
