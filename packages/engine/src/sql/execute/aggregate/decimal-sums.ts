@@ -54,7 +54,10 @@ export class DecimalSums implements GroupStates {
     this.#addLarge(group, value);
   }
 
-  addNumbers({ rows, count, groupOf, values, scale, shownScales }: NumberRows): void {
+  addNumbers(numbers: NumberRows): void {
+    const { rows, count, groupOf, values, scale, shownScales } = numbers;
+    if (this.#counts.length === 1 && shownScales === undefined)
+      return this.#addToOnlyGroup(numbers);
     for (let at = 0; at < count; at++) {
       const row = rows[at] ?? 0;
       const shownScale = shownScales === undefined ? scale : (shownScales[row] ?? 0);
@@ -62,8 +65,28 @@ export class DecimalSums implements GroupStates {
     }
   }
 
-  #addDecimal(group: number, coefficient: number, scale: number, shownScale: number): void {
-    this.#counts[group] = (this.#counts[group] ?? 0) + 1;
+  /** Takes the rows in runs whose sums are exact. */
+  #addToOnlyGroup({ rows, count, values, scale }: NumberRows): void {
+    for (let at = 0; at < count;) {
+      const from = at;
+      let sum = values[rows[at++] ?? 0] ?? 0;
+      for (; at < count; at++) {
+        const next = sum + (values[rows[at] ?? 0] ?? 0);
+        if (Math.abs(next) > exactMax) break;
+        sum = next;
+      }
+      this.#addDecimal(0, sum, scale, scale, at - from);
+    }
+  }
+
+  #addDecimal(
+    group: number,
+    coefficient: number,
+    scale: number,
+    shownScale: number,
+    rowCount = 1,
+  ): void {
+    this.#counts[group] = (this.#counts[group] ?? 0) + rowCount;
     if (shownScale > (this.#shownScales[group] ?? 0)) this.#shownScales[group] = shownScale;
     const ownScale = this.#scales[group] ?? -1;
     let value = coefficient;

@@ -37,7 +37,8 @@ export interface GroupStates {
   add(group: number, args: Row, context: EvalContext): void;
   /**
    * Takes the only argument of many rows as a number, where that is exact and not null, in place of `add`. Each class has a
-   * loop of its own, so that the call in it is always the same and is inlined.
+   * loop of its own, so that the call in it is always the same and is inlined. The loops look up the groups of four rows before
+   * they add any: a processor that does not speculate past stores, as in most sandboxes, would otherwise wait at each row.
    */
   addNumbers?(rows: NumberRows): void;
   result(group: number, run: StatementRun): Datum | Promise<Datum>;
@@ -125,8 +126,22 @@ class Counts implements GroupStates {
 
   addNumbers({ rows, count, groupOf }: NumberRows): void {
     const counts = this.#counts;
-    if (counts.length === 1) counts[0] = (counts[0] ?? 0) + count;
-    else for (let at = 0; at < count; at++) this.#addNumber(groupOf[rows[at] ?? 0] ?? 0);
+    if (counts.length === 1) {
+      counts[0] = (counts[0] ?? 0) + count;
+      return;
+    }
+    let at = 0;
+    for (; at + 4 <= count; at += 4) {
+      const first = groupOf[rows[at] ?? 0] ?? 0;
+      const second = groupOf[rows[at + 1] ?? 0] ?? 0;
+      const third = groupOf[rows[at + 2] ?? 0] ?? 0;
+      const fourth = groupOf[rows[at + 3] ?? 0] ?? 0;
+      this.#addNumber(first);
+      this.#addNumber(second);
+      this.#addNumber(third);
+      this.#addNumber(fourth);
+    }
+    for (; at < count; at++) this.#addNumber(groupOf[rows[at] ?? 0] ?? 0);
   }
 
   result(group: number): Datum {
@@ -178,11 +193,36 @@ class IntegerSums implements GroupStates {
     this.#small[group] = isExact ? sum : 0;
   }
 
-  addNumbers({ rows, count, groupOf, values }: NumberRows): void {
-    for (let at = 0; at < count; at++) {
+  addNumbers(numbers: NumberRows): void {
+    if (this.#counts.length === 1) return this.#addToOnlyGroup(numbers);
+    const { rows, count, groupOf, values } = numbers;
+    let at = 0;
+    for (; at + 4 <= count; at += 4) {
+      const first = groupOf[rows[at] ?? 0] ?? 0;
+      const second = groupOf[rows[at + 1] ?? 0] ?? 0;
+      const third = groupOf[rows[at + 2] ?? 0] ?? 0;
+      const fourth = groupOf[rows[at + 3] ?? 0] ?? 0;
+      this.#addNumber(first, values[rows[at] ?? 0] ?? 0);
+      this.#addNumber(second, values[rows[at + 1] ?? 0] ?? 0);
+      this.#addNumber(third, values[rows[at + 2] ?? 0] ?? 0);
+      this.#addNumber(fourth, values[rows[at + 3] ?? 0] ?? 0);
+    }
+    for (; at < count; at++) {
       const row = rows[at] ?? 0;
       this.#addNumber(groupOf[row] ?? 0, values[row] ?? 0);
     }
+  }
+
+  #addToOnlyGroup({ rows, count, values }: NumberRows): void {
+    let sum = this.#small[0] ?? 0;
+    for (let at = 0; at < count; at++) {
+      sum += values[rows[at] ?? 0] ?? 0;
+      if (Math.abs(sum) <= exactMax) continue;
+      this.#addLarge(0, BigInt(sum));
+      sum = 0;
+    }
+    this.#small[0] = sum;
+    this.#counts[0] = (this.#counts[0] ?? 0) + count;
   }
 
   result(group: number): Datum {
@@ -225,15 +265,38 @@ class FloatSums implements GroupStates {
 
   #addNumber(group: number, value: number): void {
     this.#counts[group] = (this.#counts[group] ?? 0) + 1;
-    const sum = this.#sums[group] ?? 0;
-    this.#sums[group] = this.#isReal ? addReals(sum, value) : addFloats(sum, value);
+    this.#sums[group] = this.#plus(this.#sums[group] ?? 0, value);
   }
 
-  addNumbers({ rows, count, groupOf, values }: NumberRows): void {
-    for (let at = 0; at < count; at++) {
+  #plus(sum: number, value: number): number {
+    return this.#isReal ? addReals(sum, value) : addFloats(sum, value);
+  }
+
+  addNumbers(numbers: NumberRows): void {
+    if (this.#counts.length === 1) return this.#addToOnlyGroup(numbers);
+    const { rows, count, groupOf, values } = numbers;
+    let at = 0;
+    for (; at + 4 <= count; at += 4) {
+      const first = groupOf[rows[at] ?? 0] ?? 0;
+      const second = groupOf[rows[at + 1] ?? 0] ?? 0;
+      const third = groupOf[rows[at + 2] ?? 0] ?? 0;
+      const fourth = groupOf[rows[at + 3] ?? 0] ?? 0;
+      this.#addNumber(first, values[rows[at] ?? 0] ?? 0);
+      this.#addNumber(second, values[rows[at + 1] ?? 0] ?? 0);
+      this.#addNumber(third, values[rows[at + 2] ?? 0] ?? 0);
+      this.#addNumber(fourth, values[rows[at + 3] ?? 0] ?? 0);
+    }
+    for (; at < count; at++) {
       const row = rows[at] ?? 0;
       this.#addNumber(groupOf[row] ?? 0, values[row] ?? 0);
     }
+  }
+
+  #addToOnlyGroup({ rows, count, values }: NumberRows): void {
+    let sum = this.#sums[0] ?? 0;
+    for (let at = 0; at < count; at++) sum = this.#plus(sum, values[rows[at] ?? 0] ?? 0);
+    this.#sums[0] = sum;
+    this.#counts[0] = (this.#counts[0] ?? 0) + count;
   }
 
   result(group: number): Datum {

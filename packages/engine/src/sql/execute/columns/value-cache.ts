@@ -44,7 +44,8 @@ export class PairCache implements NumberCache {
     return this;
   }
 
-  nextMiss({ rows, count }: Selection, from: number, found: Uint32Array): number {
+  nextMiss(selection: Selection, from: number, found: Uint32Array): number {
+    const { rows, count } = selection;
     const values = this.#values;
     const tags = this.#tags;
     const baseTag = this.#baseTag;
@@ -52,7 +53,9 @@ export class PairCache implements NumberCache {
     const kept = this.#kept;
     const bits = this.#bits;
     const numbers = this.#direct;
-    for (let at = from; at < count; at++) {
+    const isPlain = tags === undefined && baseTag === 0 && values instanceof Int32Array;
+    const start = isPlain ? findFours(values, numbers, selection, from, found) : from;
+    for (let at = start; at < count; at++) {
       const row = rows[at] ?? 0;
       const value = values[row] ?? 0;
       const tag = tags === undefined ? baseTag : baseTag + (tags[row] ?? 0);
@@ -105,6 +108,36 @@ export class PairCache implements NumberCache {
   }
 }
 
+/**
+ * The first rows of `nextMiss`, where values are places in `numbers`. It takes four at a time, for the reason that
+ * `GroupStates.addNumbers` gives, and returns where it has not known all four.
+ */
+function findFours(
+  values: Int32Array | Uint16Array | Uint32Array,
+  numbers: Uint32Array,
+  { rows, count }: Selection,
+  from: number,
+  found: Uint32Array,
+): number {
+  let at = from;
+  for (; at + 4 <= count; at += 4) {
+    const first = numberAt(numbers, values[rows[at] ?? 0] ?? 0);
+    const second = numberAt(numbers, values[rows[at + 1] ?? 0] ?? 0);
+    const third = numberAt(numbers, values[rows[at + 2] ?? 0] ?? 0);
+    const fourth = numberAt(numbers, values[rows[at + 3] ?? 0] ?? 0);
+    if (first === 0 || second === 0 || third === 0 || fourth === 0) break;
+    found[rows[at] ?? 0] = first - 1;
+    found[rows[at + 1] ?? 0] = second - 1;
+    found[rows[at + 2] ?? 0] = third - 1;
+    found[rows[at + 3] ?? 0] = fourth - 1;
+  }
+  return at;
+}
+
+function numberAt(numbers: Uint32Array, place: number): number {
+  return place >>> 0 < numbers.length ? (numbers[place] ?? 0) : 0;
+}
+
 /** Multiplicative hashing spreads neighbours evenly (Knuth, TAOCP, section 6.4). `rest` tells fractions apart. */
 function entryOf(value: number, tag: number, bits: number): number {
   const whole = value | 0;
@@ -131,10 +164,11 @@ class CodeCache implements NumberCache {
     return this;
   }
 
-  nextMiss({ rows, count }: Selection, from: number, found: Uint32Array): number {
+  nextMiss(selection: Selection, from: number, found: Uint32Array): number {
+    const { rows, count } = selection;
     const codes = this.#codes;
     const numbers = this.#numbers;
-    for (let at = from; at < count; at++) {
+    for (let at = findFours(codes, numbers, selection, from, found); at < count; at++) {
       const row = rows[at] ?? 0;
       const numberPlusOne = numbers[codes[row] ?? 0] ?? 0;
       if (numberPlusOne === 0) return at;

@@ -9,71 +9,55 @@ import { compareNumeric, Numeric, truncateToScale } from "#sql/types/numeric.ts"
 import { ordersBeside } from "./orders-beside.ts";
 import { nullsOfBoth, rescaled, scaledNumbers, type ScaledNumbers } from "./scaled-numbers.ts";
 
-type Test = (numbers: ScaledNumbers, limit: number, selection: Selection) => void;
+/** A bit for each way in which a value can stand to the limit. What is no number is greater than all that are. */
+const [greater, equal, less] = [1, 2, 4];
 
-/** Where a value may be no number, it is greater than all that are: so `>` is "not at most". The loops have no branch to mispredict. */
-const tests: Readonly<Record<string, Test>> = {
-  "=": ({ values }, limit, selection) => {
-    const { rows, count } = selection;
-    let kept = 0;
-    for (let at = 0; at < count; at++) {
-      const row = rows[at] ?? 0;
-      rows[kept] = row;
-      kept += +(values[row] === limit);
-    }
-    selection.count = kept;
-  },
-  "<>": ({ values }, limit, selection) => {
-    const { rows, count } = selection;
-    let kept = 0;
-    for (let at = 0; at < count; at++) {
-      const row = rows[at] ?? 0;
-      rows[kept] = row;
-      kept += +(values[row] !== limit);
-    }
-    selection.count = kept;
-  },
-  "<": ({ values }, limit, selection) => {
-    const { rows, count } = selection;
-    let kept = 0;
-    for (let at = 0; at < count; at++) {
-      const row = rows[at] ?? 0;
-      rows[kept] = row;
-      kept += +((values[row] ?? 0) < limit);
-    }
-    selection.count = kept;
-  },
-  "<=": ({ values }, limit, selection) => {
-    const { rows, count } = selection;
-    let kept = 0;
-    for (let at = 0; at < count; at++) {
-      const row = rows[at] ?? 0;
-      rows[kept] = row;
-      kept += +((values[row] ?? 0) <= limit);
-    }
-    selection.count = kept;
-  },
-  ">": ({ values }, limit, selection) => {
-    const { rows, count } = selection;
-    let kept = 0;
-    for (let at = 0; at < count; at++) {
-      const row = rows[at] ?? 0;
-      rows[kept] = row;
-      kept += +!((values[row] ?? 0) <= limit);
-    }
-    selection.count = kept;
-  },
-  ">=": ({ values }, limit, selection) => {
-    const { rows, count } = selection;
-    let kept = 0;
-    for (let at = 0; at < count; at++) {
-      const row = rows[at] ?? 0;
-      rows[kept] = row;
-      kept += +!((values[row] ?? 0) < limit);
-    }
-    selection.count = kept;
-  },
+/** The outcomes that each operator lets pass. */
+const tests: Readonly<Record<string, number>> = {
+  "=": equal,
+  "<>": less | greater,
+  "<": less,
+  "<=": less | equal,
+  ">": greater,
+  ">=": greater | equal,
 };
+
+/** 1 or 0, without a branch to mispredict. */
+function passes(value: number, limit: number, outcomes: number): number {
+  return (outcomes >> (2 * +(value < limit) + +(value === limit))) & 1;
+}
+
+/** It takes four rows at a time, for the reason that `GroupStates.addNumbers` gives. */
+function keepPassing(
+  { values }: ScaledNumbers,
+  limit: number,
+  outcomes: number,
+  selection: Selection,
+): void {
+  const { rows, count } = selection;
+  let kept = 0;
+  let at = 0;
+  for (; at + 4 <= count; at += 4) {
+    const first = rows[at] ?? 0;
+    const second = rows[at + 1] ?? 0;
+    const third = rows[at + 2] ?? 0;
+    const fourth = rows[at + 3] ?? 0;
+    const secondAt = kept + passes(values[first] ?? 0, limit, outcomes);
+    const thirdAt = secondAt + passes(values[second] ?? 0, limit, outcomes);
+    const fourthAt = thirdAt + passes(values[third] ?? 0, limit, outcomes);
+    const next = fourthAt + passes(values[fourth] ?? 0, limit, outcomes);
+    rows[kept] = first;
+    rows[secondAt] = second;
+    rows[thirdAt] = third;
+    rows[fourthAt] = fourth;
+    kept = next;
+  }
+  for (; at < count; at++) {
+    const row = (rows[kept] = rows[at] ?? 0);
+    kept += passes(values[row] ?? 0, limit, outcomes);
+  }
+  selection.count = kept;
+}
 
 const mirrored: Readonly<Record<string, string>> = {
   "=": "=",
@@ -129,8 +113,8 @@ export function compareColumns(
   const isMirrored = onlyValueOf(left) !== undefined;
   const column = isMirrored ? right : left;
   const value = onlyValueOf(isMirrored ? left : right);
-  const test = tests[isMirrored ? (mirrored[symbol] ?? "") : symbol];
-  if (test === undefined) return false;
+  const outcomes = tests[isMirrored ? (mirrored[symbol] ?? "") : symbol];
+  if (outcomes === undefined) return false;
   if (value === null) {
     selection.count = 0;
     return true;
@@ -140,7 +124,7 @@ export function compareColumns(
       value === undefined ? undefined : ordersBeside(column, value, selection, compare);
     if (orders === undefined) return false;
     if (orders.nulls !== undefined) selection.keepWhere(orders.nulls, "zero");
-    test(orders, 0, selection);
+    keepPassing(orders, 0, outcomes, selection);
     return true;
   }
   const numbers = scaledNumbers(column, selection, block.rowCount);
@@ -150,7 +134,7 @@ export function compareColumns(
   const limit = value === undefined ? 0 : (atScale(value, numbers.scale) ?? exactNumber(value));
   if (tested === undefined || limit === undefined) return false;
   if (tested.nulls !== undefined) selection.keepWhere(tested.nulls, "zero");
-  test(tested, limit, selection);
+  keepPassing(tested, limit, outcomes, selection);
   return true;
 }
 
