@@ -70,6 +70,7 @@ function asPartial(extractor: RowExtractor): RowExtractor {
     isTransient: extractor.isTransient === true,
     begin: (places) => extractor.begin(places),
     splice: (place, splice) => extractor.splice(place, splice),
+    compress: (column) => extractor.compress?.(column) ?? column,
   };
 }
 

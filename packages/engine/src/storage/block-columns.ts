@@ -28,6 +28,8 @@ export interface RowExtractor {
   begin(places: readonly number[]): BlockBuilder;
   /** A new column of pieces of two others, for the name at this place. */
   splice(place: number, splice: Splice): BlockColumn;
+  /** The same values in fewer bytes, if it can. Such a column may come back wherever another does, and takes longer to read. */
+  compress?(column: BlockColumn): BlockColumn;
 }
 
 /** The rows [from, to) of a block as it was, or of those that were read anew. */

@@ -33,7 +33,7 @@ export interface KeptBlock extends Stretch {
 }
 
 interface Entry extends Stretch {
-  readonly block: KeptBlock & { readonly changed: Set<string> };
+  block: KeptBlock & { readonly changed: Set<string> };
   bytes: number;
   usedAtMs: number;
 }
@@ -42,6 +42,8 @@ const overheadBytes = 800;
 const nameOverheadBytes = 64;
 /** Blocks that were used since then are not given up for others: a table that does not fit would keep none. */
 const restMs = 10_000;
+/** Bytes of other blocks that are compressed for each byte of a new one, at most. It bounds how long one step of a scan takes. */
+const compressedPerByteMax = 8;
 
 /**
  * Columns of rows, in memory ([how they outlast writes](../../../../docs/decisions/0027-kept-columns-are-patched.md)).
@@ -58,6 +60,8 @@ export class KeptBlocks {
   readonly #blocks = new OrderedMap<Entry>();
   /** The same, those first that were used longest ago. */
   readonly #byUse = new Set<Entry>();
+  /** Those whose columns have not been compressed, in the same order. */
+  readonly #plain = new Set<Entry>();
   #bytes = 0;
 
   constructor(clock: Clock, bytesMax: () => number, rowsMax: number) {
@@ -78,6 +82,7 @@ export class KeptBlocks {
     entry.usedAtMs = this.#clock.monotonicMs();
     this.#byUse.delete(entry);
     this.#byUse.add(entry);
+    if (this.#plain.delete(entry)) this.#plain.add(entry);
     return entry.block;
   }
 
@@ -122,12 +127,8 @@ export class KeptBlocks {
     for (const entry of this.#byUse.size === 0 ? [] : writtenStretches(this.#blocks, layer)) {
       const { block } = entry;
       if (!this.#byUse.has(entry)) continue;
-      if (!addWritten(block.changed, block, layer)) {
-        this.giveUp(block);
-        continue;
-      }
-      this.#bytes -= entry.bytes;
-      this.#bytes += entry.bytes = bytesOf(block);
+      if (addWritten(block.changed, block, layer)) this.#recount(entry);
+      else this.giveUp(block);
     }
     this.#heedLimit();
   }
@@ -136,6 +137,7 @@ export class KeptBlocks {
   clear(): void {
     this.#blocks.clear();
     this.#byUse.clear();
+    this.#plain.clear();
     this.#bytes = 0;
   }
 
@@ -149,6 +151,12 @@ export class KeptBlocks {
   #makeRoom(bytes: number): boolean {
     const bytesMax = this.#bytesMax();
     if (bytes > bytesMax) return false;
+    let workBytes = 0;
+    for (const entry of this.#plain) {
+      if (this.#bytes + bytes <= bytesMax || workBytes > compressedPerByteMax * bytes) break;
+      workBytes += entry.bytes;
+      this.#compress(entry);
+    }
     const nowMs = this.#clock.monotonicMs();
     for (const block of this.#byUse) {
       if (this.#bytes + bytes <= bytesMax) return true;
@@ -158,8 +166,25 @@ export class KeptBlocks {
     return this.#bytes + bytes <= bytesMax;
   }
 
+  /** Running scans have the columns as they were, so the block is replaced. */
+  #compress(entry: Entry): void {
+    const columns = new Map<string, KeptColumn>();
+    for (const [name, { column, extractor, place }] of entry.block.columns) {
+      columns.set(name, { column: extractor.compress?.(column) ?? column, extractor, place });
+    }
+    entry.block = { ...entry.block, columns };
+    this.#plain.delete(entry);
+    this.#recount(entry);
+  }
+
+  #recount(entry: Entry): void {
+    this.#bytes -= entry.bytes;
+    this.#bytes += entry.bytes = bytesOf(entry.block);
+  }
+
   #put(entry: Entry): void {
     this.#blocks.set(entry.start, entry);
+    this.#plain.add(entry);
     this.#byUse.add(entry);
     this.#bytes += entry.bytes;
   }
@@ -167,6 +192,7 @@ export class KeptBlocks {
   #drop(entry: Entry): void {
     assert(this.#blocks.delete(entry.start), "a block is dropped twice");
     this.#byUse.delete(entry);
+    this.#plain.delete(entry);
     this.#bytes -= entry.bytes;
   }
 }

@@ -20,6 +20,7 @@ import type { BlockMaker, Branches, ColumnFilter } from "./compute/compile-colum
 import { isOrderedAsNumbers } from "./compute/comparisons.ts";
 import { slotsOf } from "./compute/row-by-row.ts";
 import { scaledNumbers, type ScaledNumbers } from "./compute/scaled-numbers.ts";
+import { ExtremeRows } from "./extreme-rows.ts";
 import { Selection } from "./selection.ts";
 import { rowTicks } from "#sql/execute/ticks.ts";
 
@@ -66,9 +67,7 @@ export class AggregateColumn {
   readonly #aggregate: ColumnAggregate;
   readonly states: GroupStates;
   readonly #own = new Selection();
-  /** For min and max: the extreme of each group so far, as a number. */
-  #extremes = noValues;
-  #extremesScale = 0;
+  #extremes: ExtremeRows | undefined;
 
   constructor(aggregate: ColumnAggregate, states = newGroupStates(aggregate.call)) {
     this.#aggregate = aggregate;
@@ -158,41 +157,16 @@ export class AggregateColumn {
     this.states.addNumbers?.({ rows, count, groupOf, values, scale, shownScales });
   }
 
-  /** Most rows are no new extreme. Where a comparison cannot tell, as with NaN, the accumulator does. */
   #addExtremes(
     column: NumberColumn | DecimalColumn,
     selection: Selection,
     groupOf: Uint32Array,
     frame: Frame,
   ): void {
-    const { values, nulls } = column.kind === "decimals" ? column.coefficients : column;
-    if (column.kind === "decimals" && column.scale !== this.#extremesScale) {
-      this.#extremesScale = column.scale;
-      this.#extremes.fill(NaN);
+    this.#extremes ??= new ExtremeRows(this.#aggregate.call.fn.name === "max");
+    for (const row of this.#extremes.candidates(column, selection, groupOf)) {
+      this.states.add(groupOf[row] ?? 0, [datumAt(column, row)], frame.context);
     }
-    const { rows, count } = selection;
-    const isMax = this.#aggregate.call.fn.name === "max";
-    let extremes = this.#extremes;
-    const args: Datum[] = [null];
-    for (let at = 0; at < count; at++) {
-      const row = rows[at] ?? 0;
-      if (nulls !== undefined && nulls[row] === 1) continue;
-      const group = groupOf[row] ?? 0;
-      const value = values[row] ?? 0;
-      if (group >= extremes.length) extremes = this.#growExtremes(2 * group + 1);
-      const extreme = extremes[group] ?? 0;
-      if (isMax ? value <= extreme : value >= extreme) continue;
-      args[0] = datumAt(column, row);
-      this.states.add(group, args, frame.context);
-      extremes[group] = value;
-    }
-  }
-
-  #growExtremes(length: number): Float64Array<ArrayBuffer> {
-    const extremes = new Float64Array(length).fill(NaN);
-    extremes.set(this.#extremes);
-    this.#extremes = extremes;
-    return extremes;
   }
 
   /** The block has the arguments, if the aggregate makes columns of them. */

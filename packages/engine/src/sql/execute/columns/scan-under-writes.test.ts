@@ -1,6 +1,9 @@
-import { expect, test } from "vitest";
+import { expect, test, vi } from "vitest";
 import { indexSpan } from "#base/keys.ts";
+import { SimCluster } from "#testing/sim-cluster.ts";
 import { openSplitTable, splitTableId } from "#testing/split-table.ts";
+import { runText, showResult, SqlClient } from "#testing/sql-client.ts";
+import { TableColumns } from "./table-columns.ts";
 
 const rowCount = 3_000;
 
@@ -64,6 +67,37 @@ test("columns that are kept say what the rows do, whoever writes and wherever th
   await compare();
   expect(await run("SELECT count(*) > 2900 FROM t")).toContain("t");
 }, 120_000);
+
+test("columns that do not fit as they are stay compressed, and take changes", async () => {
+  // A block has 32 kB of these columns, and 8 kB once they are compressed.
+  const columnBytesMax = 140_000;
+  const cluster = new SimCluster(14, { knobs: { columnBytesMax } });
+  await cluster.bootstrap(1);
+  const { store } = cluster.node(1).running;
+  const session = await (await SqlClient.onNode(cluster, 1)).connect();
+  const run = async (text: string) => {
+    const answer = showResult(await cluster.time.run(runText(session, text)));
+    await cluster.time.runFor(15_000);
+    await cluster.time.run(store.flush());
+    return answer;
+  };
+  await run("CREATE TABLE t (id int PRIMARY KEY, v float8, w int)");
+  await run("INSERT INTO t SELECT g, g % 20 / 10.0, g % 9 FROM generate_series(1, 8 * 2048) g");
+  const begin = vi.spyOn(TableColumns.prototype, "begin");
+  expect(await run(comparison)).toContain("\nt | ");
+  const firstCount = begin.mock.calls.length;
+  expect(await run(comparison)).toContain("\nt | ");
+  const secondCount = begin.mock.calls.length - firstCount;
+  begin.mockRestore();
+  expect(firstCount).toBeGreaterThanOrEqual(8);
+  // The end of the table is read anew.
+  expect(secondCount).toBeLessThanOrEqual(1);
+  for (const change of ["v = 1 / 3.0", "w = NULL", "w = -2000000000", "id = -id"]) {
+    expect(await run(`UPDATE t SET ${change} WHERE id IN (5, 2100, 9000)`)).toBe("UPDATE 3");
+    expect(await run(comparison), change).toContain("\nt | ");
+    expect(store.blocks.keptBytes).toBeLessThanOrEqual(columnBytesMax);
+  }
+});
 
 test("a column that was rolled back does not read the one that has got its id", async () => {
   const { time, run, connect } = await openSplitTable({

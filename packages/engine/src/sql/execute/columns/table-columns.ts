@@ -27,6 +27,7 @@ import {
   type Column,
   type ColumnBuilder,
 } from "./column.ts";
+import { compressed, expanded, type CompressedColumn } from "./compressed-column.ts";
 import { DecimalBuilder } from "./decimal-builder.ts";
 import { spliceColumns } from "./splice-columns.ts";
 import { StoredBuilder } from "./stored-builder.ts";
@@ -54,8 +55,13 @@ export class TableColumns implements RowExtractor {
     return new TableBlockBuilder(columns, this.#keyColumns, this.#keyOffset);
   }
 
-  splice(place: number, splice: Splice): BlockColumn {
-    return spliceColumns(splice as Splice<BuiltColumn>, () => builderOf(this.#columnAt(place)));
+  splice(place: number, { old, fresh, pieces, rowCount }: Splice): BlockColumn {
+    const splice = { old: asBuilt(old), fresh: asBuilt(fresh), pieces, rowCount };
+    return spliceColumns(splice, () => builderOf(this.#columnAt(place)));
+  }
+
+  compress(column: BlockColumn): BlockColumn {
+    return compressed(column as BuiltColumn | CompressedColumn);
   }
 
   /** The rows of a chunk in columns, however they came. */
@@ -88,9 +94,13 @@ export class TableColumns implements RowExtractor {
   }
 }
 
-/** Blocks come back from the store as this module made them. */
 function asColumnBlock({ rowCount, columns }: RowBlock): ColumnBlock {
-  return { rowCount, columns: columns as readonly BuiltColumn[] };
+  return { rowCount, columns: columns.map(asBuilt) };
+}
+
+/** Columns come back from the store as this module made them. */
+function asBuilt(column: BlockColumn): BuiltColumn {
+  return expanded(column as BuiltColumn | CompressedColumn);
 }
 
 function builderOf({ typeOid }: StoredColumn): ColumnBuilder {
