@@ -16,21 +16,14 @@ const batchBytesMax = 256 * 1024;
 
 /** A place in a sorted run. Only its first row is decoded, so a merge needs no more than a block for each run. */
 class Cursor {
-  /** Of two equal rows, the one from the earlier run comes first. */
-  readonly place: number;
   row: Row = [];
-  /** The row's `MergeOrder.numberOf`. */
-  number = 0.5;
   rowBytes = 0;
   readonly #run: SpilledRows;
-  readonly #numberOf: MergeOrder["numberOf"];
   #reader: ByteReader | undefined;
   #nextBlock = 0;
 
-  constructor(run: SpilledRows, place: number, order: MergeOrder) {
+  constructor(run: SpilledRows) {
     this.#run = run;
-    this.place = place;
-    this.#numberOf = order.numberOf;
   }
 
   /** False at the end of a block. */
@@ -40,7 +33,6 @@ class Cursor {
     const { offset } = reader;
     this.row = readSpilledRow(reader);
     this.rowBytes = reader.offset - offset;
-    this.number = this.#numberOf?.(this.row) ?? 0;
     return true;
   }
 
@@ -58,33 +50,46 @@ export async function* mergeRuns(
   pacer: Pick<Pacer, "pace">,
 ): AsyncGenerator<Batch> {
   const cursors: Cursor[] = [];
-  for (const [place, run] of runs.entries()) {
-    const cursor = new Cursor(run, place, order);
+  for (const run of runs) {
+    const cursor = new Cursor(run);
     if (await cursor.nextBlock()) cursors.push(cursor);
   }
-  const heap = new CursorHeap(cursors, order);
-  while (heap.first !== undefined) {
+  const tree = new Tournament(cursors, order);
+  while (tree.first !== undefined) {
     const batch: Row[] = [];
-    while (!heap.fill(batch)) heap.replaceFirst((await heap.first?.nextBlock()) === true);
+    while (!tree.fill(batch)) tree.replaceFirst((await tree.first?.nextBlock()) === true);
     if (batch.length > 0) yield batch;
     const pause = pacer.pace();
     if (pause !== undefined) await pause;
   }
 }
 
-/** A binary heap of runs by their next rows. */
-class CursorHeap {
-  readonly #cursors: Cursor[];
-  readonly #compare: MergeOrder["compare"];
+/**
+ * A tree of losers (Knuth, TAOCP, section 5.4.1): a row takes one comparison for each level, where a heap takes two.
+ *
+ * Invariant: run `r` is the leaf `count + r`. Each node from 1 on has the run that lost the match between the winners below it.
+ */
+class Tournament {
+  /** Undefined for a run that has ended. */
+  readonly #cursors: (Cursor | undefined)[];
+  /** By run, the `MergeOrder.numberOf` of its row. They decide most matches without a look at the rows. */
+  readonly #numbers: Float64Array;
+  readonly #losers: Int32Array;
+  readonly #order: MergeOrder;
+  #winner: number;
   #batchBytes = 0;
 
-  constructor(cursors: readonly Cursor[], { compare }: MergeOrder) {
-    this.#compare = compare;
-    this.#cursors = cursors.toSorted((left, right) => (this.#isBefore(left, right) ? -1 : 1));
+  /** Each cursor is at a row. Of two equal rows, that of the earlier one comes first. */
+  constructor(cursors: readonly Cursor[], order: MergeOrder) {
+    this.#order = order;
+    this.#cursors = [...cursors];
+    this.#numbers = Float64Array.from(cursors, ({ row }) => order.numberOf?.(row) ?? 0);
+    this.#losers = new Int32Array(cursors.length);
+    this.#winner = cursors.length === 0 ? 0 : this.#playOut(1);
   }
 
   get first(): Cursor | undefined {
-    return this.#cursors[0];
+    return this.#cursors[this.#winner];
   }
 
   /** True: the batch is full, or there are no more rows. False: the first run has to read its next block. */
@@ -103,25 +108,40 @@ class CursorHeap {
 
   /** The first has moved on to its next row, or has no more. */
   replaceFirst(hasRow: boolean): void {
-    const cursors = this.#cursors;
-    const sunk = hasRow ? cursors[0] : cursors.pop();
-    if (sunk === undefined || cursors.length === 0) return;
-    let at = 0;
-    for (let child = 1; child < cursors.length; child = 2 * at + 1) {
-      let smaller = cursors[child] ?? sunk;
-      if (child + 1 < cursors.length && this.#isBefore(cursors[child + 1] ?? sunk, smaller)) {
-        smaller = cursors[++child] ?? sunk;
-      }
-      if (!this.#isBefore(smaller, sunk)) break;
-      cursors[at] = smaller;
-      at = child;
+    const numbers = this.#numbers;
+    const losers = this.#losers;
+    let winner = this.#winner;
+    if (!hasRow) this.#cursors[winner] = undefined;
+    const row = this.first?.row;
+    numbers[winner] = row === undefined ? Infinity : (this.#order.numberOf?.(row) ?? 0);
+    for (let node = (losers.length + winner) >> 1; node > 0; node >>= 1) {
+      const other = losers[node] ?? 0;
+      // Either outcome is as likely, so a branch would mostly be mispredicted.
+      const swap = (winner ^ other) & -this.#beats(other, winner);
+      losers[node] = other ^ swap;
+      winner ^= swap;
     }
-    cursors[at] = sunk;
+    this.#winner = winner;
   }
 
-  #isBefore(left: Cursor, right: Cursor): boolean {
-    if (left.number !== right.number) return left.number < right.number;
-    const order = this.#compare(left.row, right.row);
-    return order === 0 ? left.place < right.place : order < 0;
+  /** Returns the winner below the node. */
+  #playOut(node: number): number {
+    const count = this.#losers.length;
+    if (node >= count) return node - count;
+    const [left, right] = [this.#playOut(2 * node), this.#playOut(2 * node + 1)];
+    const isLeft = this.#beats(left, right) === 1;
+    this.#losers[node] = isLeft ? right : left;
+    return isLeft ? left : right;
+  }
+
+  /** 1 if the row of the one run comes before that of the other, else 0. */
+  #beats(one: number, other: number): number {
+    const number = this.#numbers[one] ?? 0;
+    const otherNumber = this.#numbers[other] ?? 0;
+    if (number !== otherNumber) return +(number < otherNumber);
+    const left = this.#cursors[one];
+    const right = this.#cursors[other];
+    if (left === undefined || right === undefined) return +(left !== undefined);
+    return +((this.#order.compare(left.row, right.row) || one - other) < 0);
   }
 }
