@@ -31,10 +31,12 @@ export class DistinctRows {
   async take(rows: Batch): Promise<readonly Row[]> {
     const seen = this.#seen;
     const fresh: Row[] = [];
-    for (const row of rows) {
+    const hashes = seen.lookAhead(rows);
+    for (let at = 0; at < rows.length; at++) {
+      const row = rows[at] ?? [];
       const turn = this.#run.pacer.paceAfter(ticksOfRow(row));
       if (turn !== undefined) await turn;
-      const hash = this.#key.hashOf(row);
+      const hash = hashes?.[at] ?? this.#key.hashOf(row);
       if (seen.find(row, hash) >= 0) continue;
       if (this.#waiting !== undefined) {
         const written = this.#waiting.add(hash, noKeys, row);

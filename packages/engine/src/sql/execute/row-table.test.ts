@@ -35,7 +35,26 @@ test("so are many, and large integers that differ in their last bits", () => {
   expect(compareWithMap([oids.int8], rows)).toBe(150_000);
 });
 
-test("so are long texts that differ in one character", () => {
+test("bigints come back as bigints, whatever their size", () => {
+  const table = new RowTable(new RowKey([oids.int8, oids.int4]));
+  const sizes = [0n, 1n, 2n ** 30n - 1n, 2n ** 30n, 2n ** 32n + 1n, 2n ** 63n - 1n];
+  const rows = [null, ...sizes, ...sizes.map((size) => -size - 1n)].map((value) => [value, 1]);
+  const numbers = [...rows, ...rows].map((row) => table.numberOf(row));
+  expect(numbers).toEqual([...rows.keys(), ...rows.keys()]);
+  expect(rows.map((_, number) => table.copyKey(number, []))).toEqual(rows);
+});
+
+test("a large table hashes short keys ahead, and leaves long ones to be paced", () => {
+  const key = new RowKey([oids.text]);
+  const table = new RowTable(key);
+  const rows = [["a"], [null], ["7"]];
+  expect(table.lookAhead(rows)).toBeUndefined();
+  for (let number = 0; number < 70_000; number++) table.numberOf([String(number)]);
+  expect(table.lookAhead(rows)).toEqual(Int32Array.from(rows, (row) => key.hashOf(row)));
+  expect(table.lookAhead([...rows, ["long".repeat(100)]])).toBeUndefined();
+});
+
+test("long texts that differ in one character are told apart", () => {
   const rows = Array.from({ length: 2_000 }, (_, at) => [
     `${"x".repeat(at % 500)}é${"x".repeat(499 - (at % 500))}`,
   ]);

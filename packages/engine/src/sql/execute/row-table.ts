@@ -2,6 +2,7 @@ import { crc32 } from "node:zlib";
 import { hashKeyFor, type HashKey } from "#sql/types/compare.ts";
 import type { Datum, Row } from "#sql/types/datum.ts";
 import { datumBytes } from "./memory-account.ts";
+import { ticksOfRow, ticksOfSize } from "./ticks.ts";
 
 /** The first slots of rows, by which they are told apart. Null is a value like any other here. */
 export class RowKey {
@@ -71,6 +72,8 @@ const keyBytes = 32;
 /** From so many keys on, the places are in several parts, which grow one at a time. */
 const undividedKeysMax = 65_536;
 const partCount = 64;
+/** A whole batch of keys up to this size is hashed in one go. */
+const shortKeyTicksMax = ticksOfSize(256);
 
 /**
  * Where the numbers of keys are found by their hashes.
@@ -125,14 +128,20 @@ function putAll(pairs: Int32Array, parts: readonly Places[]): void {
  */
 export class RowTable {
   readonly #key: RowKey;
-  /** The values of each column, by the numbers of the keys. */
+  /**
+   * The values of each column, by the numbers of the keys. A bigint of up to 31 bits stands there as a number, which is
+   * no object for the garbage collector to copy.
+   */
   readonly #values: Datum[][];
+  /** By column, whether its numbers stand for bigints. No type has datums of both kinds. */
+  readonly #hasBigints: boolean[];
   #parts: readonly Places[] = [new Places(placesAtFirst)];
   #size = 0;
 
   constructor(key: RowKey) {
     this.#key = key;
     this.#values = key.columns.map(() => []);
+    this.#hasBigints = key.columns.map(() => false);
   }
 
   get size(): number {
@@ -151,11 +160,39 @@ export class RowTable {
     }
   }
 
+  /**
+   * The hashes of rows that will be looked for next, or undefined if the table is small or a key long. It reads their places
+   * in one loop, so that the processor waits for the memory of many at once.
+   */
+  lookAhead(rows: readonly Row[]): Int32Array | undefined {
+    if (this.#size <= undividedKeysMax) return undefined;
+    const hashes = new Int32Array(rows.length);
+    for (let at = 0; at < rows.length; at++) {
+      const row = rows[at] ?? [];
+      if (ticksOfRow(row) > shortKeyTicksMax) return undefined;
+      hashes[at] = this.#key.hashOf(row);
+    }
+    let read = 0;
+    for (let at = 0; at < hashes.length; at++) {
+      const hash = hashes[at] ?? 0;
+      const part = this.#partOf(hash);
+      read |= part?.pairs[2 * (hash >>> part.shift)] ?? 0;
+    }
+    // The compiler would leave out reads that nothing uses.
+    halves[0] = read;
+    return hashes;
+  }
+
   /** Of a key that is not there yet. */
   add(row: Row, hash: number): number {
     if (this.#size === undividedKeysMax) this.#divide();
     const values = this.#values;
-    for (let slot = 0; slot < values.length; slot++) values[slot]?.push(row[slot] ?? null);
+    for (let slot = 0; slot < values.length; slot++) {
+      const value = row[slot] ?? null;
+      const isSmall = typeof value === "bigint" && BigInt.asIntN(31, value) === value;
+      if (isSmall) this.#hasBigints[slot] = true;
+      values[slot]?.push(isSmall ? Number(value) | 0 : value);
+    }
     this.#partOf(hash)?.put(hash, ++this.#size);
     return this.#size - 1;
   }
@@ -175,24 +212,31 @@ export class RowTable {
     return bytes;
   }
 
-  /** By the numbers of the keys. */
-  valuesAt(slot: number): readonly Datum[] {
+  /** Of a column of integers, by the numbers of the keys. Each may be a number or a bigint, whatever its type. */
+  integersAt(slot: number): readonly Datum[] {
     return this.#values[slot] ?? [];
   }
 
   /** Writes the key to the first slots of the row. */
   copyKey(number: number, row: Datum[]): Datum[] {
     const values = this.#values;
-    for (let slot = 0; slot < values.length; slot++) row[slot] = values[slot]?.[number] ?? null;
+    for (let slot = 0; slot < values.length; slot++) row[slot] = this.#datumAt(slot, number);
     return row;
+  }
+
+  #datumAt(slot: number, number: number): Datum {
+    const kept = this.#values[slot]?.[number] ?? null;
+    return typeof kept === "number" && this.#hasBigints[slot] === true ? BigInt(kept) : kept;
   }
 
   #isAt(number: number, row: Row): boolean {
     const values = this.#values;
     for (let slot = 0; slot < values.length; slot++) {
-      const kept = values[slot]?.[number] ?? null;
+      const stored = values[slot]?.[number] ?? null;
       const value = row[slot] ?? null;
-      if (kept === value) continue;
+      const isUnboxed = typeof stored === "number" && typeof value === "bigint";
+      if (isUnboxed ? stored === Number(value) : stored === value) continue;
+      const kept = this.#datumAt(slot, number);
       const keyOf = this.#key.columns[slot];
       if (kept === null || value === null || keyOf === undefined) return false;
       const one = keyOf(kept);

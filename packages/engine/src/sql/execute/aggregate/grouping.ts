@@ -71,12 +71,13 @@ export class Grouping {
     const isWhole = !columns.includes(false);
     const table = this.#table;
     const groups: number[] = [];
+    const hashes = isWhole ? table.lookAhead(keyRows) : undefined;
     for (let at = 0; at < rows.length; at++) {
       const all = keyRows[at] ?? [];
       const keys = isWhole ? all : all.map((one, slot) => (columns[slot] === true ? one : null));
       const turn = this.#frame.run.pacer.paceAfter(ticksOfRow(keys));
       if (turn !== undefined) await turn;
-      const hash = key.hashOf(keys);
+      const hash = hashes?.[at] ?? key.hashOf(keys);
       let group = table.find(keys, hash);
       if (group < 0) {
         const adding = this.#addKey(keys, hash, rows[at] ?? []);

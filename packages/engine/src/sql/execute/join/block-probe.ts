@@ -111,7 +111,7 @@ export class BlockProbe {
     const { pacer, memory } = this.#frame.run;
     if (keys.size > this.#searchCount * denseKeys.keysPerSearch) return undefined;
     const dense = (this.#dense[slot] ??= await inSteps(
-      new DenseKeys(keys.valuesAt(slot)).measure(),
+      new DenseKeys(keys.integersAt(slot)).measure(),
       pacer,
     ));
     if (dense.isFilled) return dense;

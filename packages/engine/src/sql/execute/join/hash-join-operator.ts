@@ -120,17 +120,19 @@ export class HashJoinOperator implements Operator {
     let divided: Divided | undefined;
     try {
       for await (const { rows, keys: keyRows } of right) {
+        const hashes = kept.keys.lookAhead(keyRows);
         for (let at = 0; at < rows.length; at++) {
           const keys = keyRows[at] ?? [];
           const turn = frame.run.pacer.paceAfter(ticksOfRow(keys));
           if (turn !== undefined) await turn;
           if (!keepsNulls && keys.includes(null)) continue;
+          const hash = hashes?.[at] ?? key.hashOf(keys);
           if (divided !== undefined) {
-            const written = divided.right.add(key.hashOf(keys), keys, rows[at] ?? []);
+            const written = divided.right.add(hash, keys, rows[at] ?? []);
             if (written !== undefined) await written;
             continue;
           }
-          kept.add(keys, key.hashOf(keys), rows[at] ?? []);
+          kept.add(keys, hash, rows[at] ?? []);
           const space = kept.memory.spillSpace();
           if (space === undefined) continue;
           divided = { space, right: await Partitions.open(space, depth) };
@@ -240,6 +242,7 @@ export class HashJoinOperator implements Operator {
     let leftCount = 0;
     let pairCount = 0;
     for await (const { rows, keys: keyRows } of left) {
+      const hashes = right.keys.lookAhead(keyRows);
       for (let at = 0; at < rows.length; at++, leftCount++) {
         const leftRow = rows[at] ?? [];
         const keys = keyRows[at] ?? [];
@@ -248,7 +251,7 @@ export class HashJoinOperator implements Operator {
         output.leftNumber = keys.length > key.columns.length ? keys.at(-1) : undefined;
         let hasMatch = earlier !== undefined && hasBit(earlier.bits, leftCount);
         const isOver = (hasMatch && needsOneMatch) || keys.includes(null);
-        let found = isOver ? 0 : right.find(keys, key.hashOf(keys));
+        let found = isOver ? 0 : right.find(keys, hashes?.[at] ?? key.hashOf(keys));
         for (; found > 0; found = right.next[found] ?? 0) {
           if (++pairCount % pairsPerPace === 0) await pacer.pace();
           const joined = needsPair ? right.joined(leftRow, found) : leftRow;
