@@ -1,3 +1,4 @@
+import { assert } from "#base/assert.ts";
 import { SqlError } from "#base/errors.ts";
 import type {
   A_ArrayExpr,
@@ -62,14 +63,11 @@ export function bindCase(context: BindContext, node: CaseExpr): Expression {
   const position = environment.position(node.location);
   const operand = node.arg && resolveUnknown(environment, bindExpression(context, node.arg));
   const tested = operand && comparedFor(operand);
-  const conditions: Expression[] = [];
-  const results: Expression[] = [];
-  for (const item of node.args ?? []) {
-    if (!("CaseWhen" in item)) continue;
-    const { expr, result, location } = item.CaseWhen;
-    if (expr === undefined || result === undefined) continue;
+  const written = environment.bindList(node.args ?? [], (item) => {
+    const { expr, result, location } = "CaseWhen" in item ? item.CaseWhen : {};
+    assert(expr !== undefined && result !== undefined, "a branch of CASE is incomplete");
     const condition = bindExpression(context, expr);
-    conditions.push(
+    const when =
       tested === undefined
         ? coerceToBoolean(environment, condition, "CASE/WHEN")
         : operatorCall(environment, {
@@ -77,10 +75,11 @@ export function bindCase(context: BindContext, node: CaseExpr): Expression {
             left: tested,
             right: condition,
             position: environment.position(location),
-          }),
-    );
-    results.push(bindExpression(context, result));
-  }
+          });
+    return { when, result: bindExpression(context, result) };
+  });
+  const conditions = written.map(({ when }) => when);
+  const results = written.map(({ result }) => result);
   const otherwise: Expression =
     node.defresult === undefined
       ? { kind: "constant", value: null, result: typeRef(oids.unknown) }

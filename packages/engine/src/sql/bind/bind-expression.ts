@@ -148,7 +148,7 @@ function bindBoolean(context: BindContext, node: Extract<Node, { BoolExpr: unkno
   const { boolop, args = [], location } = node.BoolExpr;
   const position = context.environment.position(location);
   const word = boolop === "AND_EXPR" ? "AND" : boolop === "OR_EXPR" ? "OR" : "NOT";
-  const bound = args.map((arg) => bindCondition(context, arg, word));
+  const bound = context.environment.bindList(args, (arg) => bindCondition(context, arg, word));
   if (word === "NOT") {
     const [arg] = bound;
     if (arg === undefined) throw notSupported("NOT without an argument");

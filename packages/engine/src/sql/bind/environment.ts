@@ -201,6 +201,11 @@ export class Environment {
     return kept.bind(node, () => this.#binders.expression(context, node));
   }
 
+  /** For the parts of one expression, of which a program may have written a hundred thousand. */
+  bindList<Item, Result>(items: readonly Item[], bind: (item: Item) => Result): readonly Result[] {
+    return this.kept?.bindList(items, this.expansion, bind) ?? items.map(bind);
+  }
+
   bindQuery(select: SelectStmt, request: QueryRequest): QueryPlan {
     this.expansion.add(nodesOfQuery);
     this.kept?.noteTrace();

@@ -20,6 +20,15 @@ interface Visit {
   bound: Expression | undefined;
 }
 
+interface ListVisit {
+  /** The last attempt that came here. */
+  attempt: number;
+  /** Of the items that attempts have got through. */
+  readonly results: unknown[];
+  /** The places of those among them that have left something behind in a scope. */
+  readonly traced: number[];
+}
+
 /** A query without any expression takes about as long to bind as so many nodes of one. */
 const queryNodes = 8;
 
@@ -55,11 +64,13 @@ export interface QueryPlace {
  * - A query is kept with the marks that it has left on the scopes around it. It is not kept if it has given one of them an
  *   aggregate.
  * - A WITH query has the same id in all attempts, since queries that are kept name it by that.
+ * - A long list goes on where the last attempt has ended, so that an attempt does not pass all items before that.
  * - A node that one attempt meets twice may mean two things, and is kept for the first.
  */
 export class KeptExpressions {
   readonly #visits = new Map<Node, Visit>();
   readonly #queries = new Map<object, QueryVisit>();
+  readonly #lists = new Map<object, ListVisit>();
   readonly #cteIds = new Map<object, number>();
   readonly #nodesAtOnce: number;
   readonly #endAttempt: () => never;
@@ -156,6 +167,29 @@ export class KeptExpressions {
     const isLarge = this.#visits.size - visit.before > largeAttempts * this.#nodesAtOnce;
     if (isLarge && this.#nodesAgain < nestedLargeMax) this.#endAttempt();
     return bound;
+  }
+
+  /** Like `items.map(bind)`. What `bind` does beside binding expressions must leave nothing behind. */
+  bindList<Item, Result>(
+    items: readonly Item[],
+    expansion: Expansion,
+    bind: (item: Item) => Result,
+  ): readonly Result[] {
+    if (this.#isSuspended || items.length < this.#nodesAtOnce) return items.map(bind);
+    const visit = this.#lists.get(items) ?? { attempt: 0, results: [], traced: [] };
+    if (visit.attempt === this.#attempt) return items.map(bind);
+    this.#lists.set(items, visit);
+    visit.attempt = this.#attempt;
+    const { results, traced } = visit;
+    expansion.add(results.length - traced.length);
+    for (const at of traced) results[at] = bind(items[at] as Item);
+    while (results.length < items.length) {
+      const traces = this.#traces;
+      const result = bind(items[results.length] as Item);
+      if (traces !== this.#traces) traced.push(results.length);
+      results.push(result);
+    }
+    return results as Result[];
   }
 
   /** The values of a row of VALUES, with all that is done to them. */

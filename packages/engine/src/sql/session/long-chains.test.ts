@@ -115,6 +115,16 @@ test.each([
     [["5995"]],
   ],
   [
+    "an aggregate that CASE compares, and others among its branches",
+    `SELECT min(n), CASE sum(id) ${chain(3_000, (at) => `WHEN ${2_999 - at} THEN ${at % 499 === 2 ? `max(n + ${at})` : at}`, "")} END FROM t`,
+    [["10", "3006"]],
+  ],
+  [
+    "an outer column that CASE compares",
+    `SELECT (SELECT CASE t.id ${chain(3_000, (at) => `WHEN ${2_999 - at} THEN ${at}`, "")} END) FROM t ORDER BY id`,
+    [["2998"], ["2997"]],
+  ],
+  [
     "queries of a UNION",
     `SELECT sum(n) FROM (${chain(900, (at) => `SELECT n + ${at} AS n FROM t WHERE id = 1`, "UNION ALL")}) u`,
     [["413550"]],
