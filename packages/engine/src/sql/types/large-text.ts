@@ -60,7 +60,7 @@ function asText(context: InputContext): Conversion<string> {
     list: (items, whole) => `${whole ? boundsText(whole) : ""}{${chained(items, ",")}}`,
     record: (_, fields) => `(${chained(fields, ",")})`,
     *embed(text, place) {
-      if (!/[,"]/.test(text)) return (place === "item" ? quoteArrayItem : quoteRecordField)(text);
+      if (!/[,"\\]/.test(text)) return (place === "item" ? quoteArrayItem : quoteRecordField)(text);
       let quoted = "";
       yield* eachPiece(text, (piece) => {
         quoted += escapeQuotes(String(piece), place === "item" ? "\\" : '"');

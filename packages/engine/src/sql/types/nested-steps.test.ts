@@ -94,6 +94,36 @@ test("values within values have the text in steps that they have in one go", () 
   expect(largeCount).toBeGreaterThan(10);
 });
 
+test("they have the same binary form, too", () => {
+  fc.assert(
+    fc.property(values, ({ oid, datum }) => {
+      const { binary } = getType(oid);
+      const steps = binary?.writeInSteps?.(datum, context);
+      if (binary === undefined || steps === undefined) throw new Error("it has no steps");
+      expect(Buffer.compare(allSteps(steps), binary.write(datum, context))).toBe(0);
+    }),
+    { numRuns: 60 },
+  );
+});
+
+test("a long array within rows and arrays takes many steps in its binary form", () => {
+  const long = arrayWith({ oid: oids.int4, datum: 1 }, [100_000]);
+  const { oid, datum } = recordOf([arrayWith(recordOf([long]), [1])]);
+  expect([...(getType(oid).binary?.writeInSteps?.(datum, context) ?? [])].length).toBeGreaterThan(
+    5,
+  );
+});
+
+test.each(['"', "\\", " ", "x"])("a long string of %s is quoted as a short one is", (character) => {
+  const text: Typed = { oid: oids.text, datum: character.repeat(2_000_000) };
+  for (const { oid, datum } of [recordOf([text]), arrayWith(text, [1])]) {
+    const steps = () => largeTextSteps(oid, datum, context);
+    const inSteps = steps();
+    expect(inSteps && allSteps(inSteps) === formatText(oid, datum, context)).toBe(true);
+    if (/["\\]/.test(character)) expect([...(steps() ?? [])].length).toBeGreaterThan(5);
+  }
+});
+
 test.each(["to_json", "to_jsonb", "json_build_array", "jsonb_build_object", "concat_ws"])(
   "%s gives in steps what it gives in one go",
   (name) => {

@@ -43,6 +43,10 @@ function isDivisible(typeOid: number, datum: Datum): datum is LargeValue {
   return datum instanceof SqlArray || datum instanceof SqlRecord || datum instanceof Jsonb;
 }
 
+function isLongString(datum: Datum): datum is string {
+  return typeof datum === "string" && datum.length >= longValueMin;
+}
+
 /** By default: whether one step is too little for it. */
 export function isLargeValue(
   typeOid: number,
@@ -124,7 +128,9 @@ class Walk<Result> {
       const typeOid = record.fieldTypeOids[at] ?? oids.text;
       const result = this.#isLarge(typeOid, field)
         ? yield* this.large(typeOid, field, "field")
-        : this.#conversion.inOneGo(typeOid, "field")(field);
+        : isLongString(field)
+          ? yield* this.#longString(typeOid, field, "field")
+          : this.#conversion.inOneGo(typeOid, "field")(field);
       fields.push(result);
       length = this.#lengthWith(result, length);
       if (this.#endsStep()) yield;
@@ -148,6 +154,7 @@ class Walk<Result> {
       if (inner.length > 0) result = yield* this.#dimension(array, elementOid, depth + 1, place);
       else if (this.#isLarge(elementOid, item))
         result = yield* this.large(elementOid, item, "item");
+      else if (isLongString(item)) result = yield* this.#longString(elementOid, item, "item");
       else result = convert(item);
       results.push(result);
       length = this.#lengthWith(result, length);
@@ -161,6 +168,13 @@ class Walk<Result> {
       if (endsStep) yield;
     }
     return conversion.list(results, depth === 0 ? array : undefined);
+  }
+
+  /** It may be all quotes. */
+  *#longString(typeOid: number, text: string, place: Place): Steps<Result> {
+    const conversion = this.#conversion;
+    if (conversion.embed === undefined) return conversion.inOneGo(typeOid, place)(text);
+    return yield* conversion.embed(conversion.inOneGo(typeOid, "top")(text), place);
   }
 
   /** Counts it, too. */

@@ -123,8 +123,8 @@ export interface BinaryForm<T extends Datum> {
   readInSteps?(reader: BinaryReader, context: InputContext): Steps<T>;
   /** Its send function. */
   write(datum: T, context: InputContext): Uint8Array;
-  /** The same for values with very many parts. */
-  writeInSteps?(datum: T, context: InputContext): Steps<Uint8Array>;
+  /** The same for values with very many parts. `depth`: how many arrays and rows lie around it. */
+  writeInSteps?(datum: T, context: InputContext, depth?: number): Steps<Uint8Array>;
   /** The same from the value's text, where that takes most of the time. */
   ofText?(text: string): Uint8Array;
   /** Whether the bytes are text in the client's encoding. */

@@ -17,8 +17,14 @@ import type {
   TypeOrder,
 } from "#sql/types/sql-type.ts";
 import { arrayCodec, itemsInSteps } from "#sql/types/stored-array.ts";
-import { writeBinary } from "#sql/types/type-parts.ts";
-import { compareLists, keyIn, readField, writeKeyParts } from "./list-forms.ts";
+import {
+  compareLists,
+  keyIn,
+  readField,
+  steppedDepthMax,
+  writeField,
+  writeKeyParts,
+} from "./list-forms.ts";
 import { plainArray } from "./plain-array.ts";
 
 /** Items first, then number of dimensions, then their bounds. */
@@ -140,25 +146,23 @@ export function arrayBinary(element: SqlType, types: TypeDirectory): BinaryForm<
     read: (reader, context) => allSteps(readInSteps(reader, context)),
     readInSteps,
     write: (datum, context) => arrayBytes(datum, types, context),
-    writeInSteps: (datum, context) => arrayByteSteps(datum, types, context),
+    writeInSteps: (datum, context, depth) => arrayByteSteps(datum, types, context, depth),
   };
 }
-
-/** -1, in the place of an item's length. */
-const nullLength = 0xffff_ffff;
 
 export function arrayBytes(
   array: SqlArray,
   types: TypeDirectory,
   context: InputContext,
 ): Uint8Array {
-  return allSteps(arrayByteSteps(array, types, context));
+  return allSteps(arrayByteSteps(array, types, context, steppedDepthMax));
 }
 
-function* arrayByteSteps(
+export function* arrayByteSteps(
   array: SqlArray,
   types: TypeDirectory,
   context: InputContext,
+  depth = 0,
 ): Steps<Uint8Array> {
   const { dimensions, elementTypeOid } = array;
   const items = yield* itemsInSteps(array);
@@ -169,9 +173,8 @@ function* arrayByteSteps(
   for (const { length, lowerBound } of dimensions) writer.u32(length).u32(lowerBound >>> 0);
   let stepEnd = stepBytes;
   for (const item of items) {
-    const bytes = item === null ? undefined : writeBinary(element, item, context);
-    if (bytes === undefined) writer.u32(nullLength);
-    else writer.u32(bytes.length).raw(bytes);
+    const steps = writeField(writer, element, item, context, depth);
+    if (steps !== undefined) yield* steps;
     if (writer.length < stepEnd) continue;
     yield;
     stepEnd = writer.length + stepBytes;

@@ -11,12 +11,12 @@ import type { SqlType, TypeDirectory } from "#sql/types/sql-type.ts";
 import { typeReference } from "#sql/types/user-type.ts";
 import { readField } from "./list-forms.ts";
 import {
-  recordBytes,
   recordCodec,
   recordFormatter,
   recordHash,
   recordKey,
   recordOrder,
+  recordWriters,
 } from "./record.ts";
 
 /**
@@ -47,7 +47,7 @@ export function compositeType(oid: number, arrayOid: number, types: TypeDirector
     },
     binary: {
       read: (reader, context) => readRecord(oid, reader, context, types),
-      write: (datum, context) => recordBytes(datum, types, context),
+      ...recordWriters(types),
     },
     order: recordOrder(types),
     hash: recordHash(types),

@@ -1,13 +1,14 @@
 import { ByteReader } from "#base/byte-reader.ts";
 import { ByteWriter } from "#base/byte-writer.ts";
 import { numberOf } from "#base/int64.ts";
+import type { Steps } from "#base/steps.ts";
 import type { BinaryReader } from "#sql/types/binary-reader.ts";
 import type { Datum } from "#sql/types/datum.ts";
 import type { InputContext } from "#sql/types/format-settings.ts";
+import { isLargeValue } from "#sql/types/nested-steps.ts";
 import type { SqlType, TypeHash, TypeOrder } from "#sql/types/sql-type.ts";
 import { readBinary, writeBinary } from "#sql/types/type-parts.ts";
 import { isSmall } from "./bigint-forms.ts";
-import { int32Bytes } from "./number-forms.ts";
 
 /* What arrays and records share: lists of values that may be null. */
 
@@ -75,18 +76,33 @@ export function readField(type: SqlType, reader: BinaryReader, context: InputCon
   return readBinary(type, reader.bytes(length), context);
 }
 
-const nullLength = int32Bytes(-1);
+/** -1, in the place of a part's length. */
+const nullLength = 0xffff_ffff;
 
+/** Steps take more of the stack than plain calls, so parts that lie deeper are written in one go. */
+export const steppedDepthMax = 64;
+
+/** Adds a field or an item in its binary form, unless it is large: then the steps do that. `depth` is that of the list. */
 export function writeField(
+  writer: ByteWriter,
   type: SqlType,
   item: Datum,
-  parts: Uint8Array[],
   context: InputContext,
-): void {
-  if (item === null) {
-    parts.push(nullLength);
-    return;
-  }
-  const bytes = writeBinary(type, item, context);
-  parts.push(int32Bytes(bytes.length), bytes);
+  depth: number,
+): Steps<void> | undefined {
+  const isLarge =
+    depth < steppedDepthMax && typeof item === "object" && isLargeValue(type.oid, item);
+  const steps = isLarge ? type.binary?.writeInSteps?.(item, context, depth + 1) : undefined;
+  if (steps !== undefined) return writeLargeField(writer, steps);
+  if (item === null) writer.u32(nullLength);
+  else writeBytes(writer, writeBinary(type, item, context));
+  return undefined;
+}
+
+function* writeLargeField(writer: ByteWriter, steps: Steps<Uint8Array>): Steps<void> {
+  writeBytes(writer, yield* steps);
+}
+
+function writeBytes(writer: ByteWriter, bytes: Uint8Array): void {
+  writer.u32(bytes.length).raw(bytes);
 }

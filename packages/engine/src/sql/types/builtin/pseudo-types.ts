@@ -5,7 +5,7 @@ import { SqlArray } from "#sql/types/datum.ts";
 import type { Datum } from "#sql/types/datum.ts";
 import { defineType } from "#sql/types/sql-type.ts";
 import type { SqlType, TypeDefinition, TypeDirectory } from "#sql/types/sql-type.ts";
-import { arrayBytes, arrayHash, arrayOrder } from "./array.ts";
+import { arrayBytes, arrayByteSteps, arrayHash, arrayOrder } from "./array.ts";
 import { asWritten, textBinary, textCodec, textOrder } from "./string-forms.ts";
 
 /** Literals whose type is not settled yet. */
@@ -121,6 +121,11 @@ export function recordArray({ order, hash }: SqlType, types: TypeDirectory): Sql
     ...type,
     elementOid: oids.record,
     text: { ...type.text, mayBeLarge: true },
+    binary: type.binary && {
+      ...type.binary,
+      writeInSteps: (datum: SqlArray, context, depth) =>
+        arrayByteSteps(datum, types, context, depth),
+    },
     ioPrefix: "array_",
     order: order && arrayOrder(order),
     hash: hash && arrayHash(hash),

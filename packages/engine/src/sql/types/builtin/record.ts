@@ -1,4 +1,6 @@
+import { ByteWriter } from "#base/byte-writer.ts";
 import { SqlError, notSupported } from "#base/errors.ts";
+import { allSteps, type Steps } from "#base/steps.ts";
 import { formatRecord } from "#sql/types/array-text.ts";
 import type { BinaryReader } from "#sql/types/binary-reader.ts";
 import { oids } from "#sql/types/builtin-types.ts";
@@ -8,6 +10,7 @@ import type { InputContext } from "#sql/types/format-settings.ts";
 import { completeRecord } from "#sql/types/record-fields.ts";
 import { defineType } from "#sql/types/sql-type.ts";
 import type {
+  BinaryForm,
   KeyForm,
   SqlType,
   TextForm,
@@ -17,8 +20,7 @@ import type {
   ValueCodec,
 } from "#sql/types/sql-type.ts";
 import { codecOf, hashOf, orderOf } from "#sql/types/type-parts.ts";
-import { listKey, readField, writeField } from "./list-forms.ts";
-import { int32Bytes } from "./number-forms.ts";
+import { listKey, readField, steppedDepthMax, writeField } from "./list-forms.ts";
 
 /* What the type record and composite types share: rows whose fields bring their types along. */
 
@@ -41,16 +43,25 @@ function readRecord(reader: BinaryReader, context: InputContext, types: TypeDire
   return new SqlRecord(fields, fieldTypeOids);
 }
 
-export function recordBytes(datum: SqlRecord, types: TypeDirectory, context: InputContext): Buffer {
-  const { fields, fieldTypeOids, typeOid: ownOid } = completeRecord(datum, context);
-  const attributes = ownOid === undefined ? undefined : context.catalog.attributes(ownOid);
-  const parts: Uint8Array[] = [int32Bytes(fields.length)];
-  for (const [index, field] of fields.entries()) {
-    const typeOid = fieldTypeOids[index] ?? oids.unknown;
-    parts.push(int32Bytes((attributes?.[index]?.domain ?? typeOid) | 0));
-    writeField(types.get(typeOid), field, parts, context);
+export function recordWriters(
+  types: TypeDirectory,
+): Pick<BinaryForm<SqlRecord>, "write" | "writeInSteps"> {
+  function* writeInSteps(datum: SqlRecord, context: InputContext, depth = 0): Steps<Uint8Array> {
+    const { fields, fieldTypeOids, typeOid: ownOid } = completeRecord(datum, context);
+    const attributes = ownOid === undefined ? undefined : context.catalog.attributes(ownOid);
+    const writer = new ByteWriter().u32(fields.length);
+    for (const [index, field] of fields.entries()) {
+      const typeOid = fieldTypeOids[index] ?? oids.unknown;
+      writer.u32(attributes?.[index]?.domain ?? typeOid);
+      const steps = writeField(writer, types.get(typeOid), field, context, depth);
+      if (steps !== undefined) yield* steps;
+    }
+    return writer.finish();
   }
-  return Buffer.concat(parts);
+  return {
+    write: (datum, context) => allSteps(writeInSteps(datum, context, steppedDepthMax)),
+    writeInSteps,
+  };
 }
 
 /** `typeOid` is that of the composite type that the values have. */
@@ -184,7 +195,7 @@ export function recordType(types: TypeDirectory): SqlType {
     },
     binary: {
       read: (reader, context) => readRecord(reader, context, types),
-      write: (datum, context) => recordBytes(datum, types, context),
+      ...recordWriters(types),
     },
     order: recordOrder(types),
     hash: recordHash(types),
