@@ -52,16 +52,13 @@ export function* bindInSteps(
   catalog: BindCatalog,
   parameterTypeOids: readonly number[],
 ): Steps<BoundStatement> {
-  const isLong = isLongText(statement.text);
-  // Kept expressions would hide some mentions of views from an attempt, and change the numbers of the others.
-  const atOnce = isLong ? { nodes: nodesAtOnce } : { viewNodes: nodesAtOnce };
   const environment = new Environment({
     catalog,
     source: statement.source,
     parameterTypeOids,
     binders,
     statement: statement.node,
-    longWork: new LongWork(holdsQuery(statement.node) ? atOnce : {}),
+    longWork: longWorkFor(statement),
   });
   try {
     return yield* environment.longWork.complete(() => bindWith(environment, statement));
@@ -70,12 +67,24 @@ export function* bindInSteps(
   }
 }
 
+function longWorkFor({ node, text }: ParsedStatement): LongWork {
+  const isLong = isLongText(text);
+  // Kept expressions would hide some mentions of views from an attempt, and change the numbers of the others.
+  if (holdsQuery(node))
+    return new LongWork(isLong ? { nodes: nodesAtOnce } : { viewNodes: nodesAtOnce });
+  const isView = "ViewStmt" in node || "CreateTableAsStmt" in node;
+  // Each step that writes a view down goes over all of its query.
+  return new LongWork(isView && isLong ? { nodes: nodesAtOnce, steps: 1 } : {});
+}
+
 /** It is a query, or has one that is bound once and for nothing else than to be planned. */
 function holdsQuery(node: Node): boolean {
   let query: Node | undefined = node;
   if ("ExplainStmt" in node) ({ query } = node.ExplainStmt);
   else if ("DeclareCursorStmt" in node) ({ query } = node.DeclareCursorStmt);
   else if ("CopyStmt" in node) ({ query } = node.CopyStmt);
+  else if ("CreateTableAsStmt" in node && node.CreateTableAsStmt.objtype === "OBJECT_TABLE")
+    ({ query } = node.CreateTableAsStmt);
   return query !== undefined && isQueryNode(query);
 }
 

@@ -201,7 +201,7 @@ export class Environment {
     return kept.bind(node, () => this.#binders.expression(context, node));
   }
 
-  /** For the parts of one expression, of which a program may have written a hundred thousand. */
+  /** For terms, branches and rows, of which a program may have written a hundred thousand. */
   bindList<Item, Result>(items: readonly Item[], bind: (item: Item) => Result): readonly Result[] {
     return this.kept?.bindList(items, this.expansion, bind) ?? items.map(bind);
   }

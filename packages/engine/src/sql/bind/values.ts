@@ -23,9 +23,9 @@ export function bindValues(level: QueryLevel, select: SelectStmt): QueryPlan {
   const { environment, request } = level;
   const scope = new Scope(request.parent, request.ctes ?? request.parent?.ctes);
   const context: BindContext = { environment, scope, clause: clauses.values };
-  const written = (select.valuesLists ?? []).map((list) => rowItems(list));
+  const written = select.valuesLists ?? [];
   const keepsUnknown = request.keepUnknown === true && select.sortClause === undefined;
-  const list = longListOf(environment, written[0] ?? []);
+  const list = longListOf(environment, firstItems(written));
   const name = `query at ${list?.location(0)}, ${keepsUnknown}`;
   const settled =
     list === undefined
@@ -48,12 +48,13 @@ export function bindValues(level: QueryLevel, select: SelectStmt): QueryPlan {
 
 function settleRows(
   context: BindContext,
-  written: readonly (readonly Node[])[],
+  written: readonly Node[],
   keepsUnknown: boolean,
 ): SettledRows {
   const { environment } = context;
-  const width = written[0]?.length ?? 0;
-  const bound = written.map((row) => {
+  const width = firstItems(written).length;
+  const bound = environment.bindList(written, (list) => {
+    const row = rowItems(list);
     if (row.length !== width) {
       throw new SqlError("syntax_error", "VALUES lists must all be the same length", {
         position: row[0] === undefined ? undefined : startOfNode(environment.source, row[0]),
@@ -64,7 +65,7 @@ function settleRows(
   const types: TypeRef[] = [];
   const rows: Expression[][] = bound.map(() => []);
   for (let index = 0; index < width; index++) {
-    const cells = bound.flatMap((row) => row[index] ?? []);
+    const cells = bound.map((row) => row[index]).filter((cell) => cell !== undefined);
     const unified = unify(context, cells, "VALUES");
     const staysUnknown = keepsUnknown && cells.every((cell) => cell.result.type.category === "X");
     const values = staysUnknown
@@ -74,6 +75,10 @@ function settleRows(
     types.push((staysUnknown ? cells[0]?.result : undefined) ?? unified.result);
   }
   return { rows, types };
+}
+
+function firstItems([first]: readonly Node[]): readonly Node[] {
+  return first === undefined ? [] : rowItems(first);
 }
 
 export function rowItems(list: Node): readonly Node[] {

@@ -129,6 +129,21 @@ test.each([
     `SELECT sum(n) FROM (${chain(900, (at) => `SELECT n + ${at} AS n FROM t WHERE id = 1`, "UNION ALL")}) u`,
     [["413550"]],
   ],
+  [
+    "the query of a new table",
+    `CREATE TABLE made AS SELECT id FROM t WHERE ${chain(3_000, (at) => `id = ${at + 2}`, "OR")} UNION ALL SELECT sum(n) FROM t; SELECT sum(id) FROM made`,
+    [["12"]],
+  ],
+  ...["VIEW v", "MATERIALIZED VIEW m"].map((view): [string, string, string[][]] => [
+    `the query of a new ${view}`,
+    `CREATE ${view} AS SELECT id FROM t WHERE ${chain(3_000, (at) => (at % 700 === 0 ? `id = (SELECT ${at + 2})` : `id = ${-at}`), "OR")}; TABLE ${view.slice(-1)}`,
+    [["2"]],
+  ]),
+  [
+    "rows of expressions, some of an outer column",
+    `SELECT (SELECT sum(a) FROM (VALUES ${chain(3_000, (at) => (at % 1_000 === 5 ? "(t.id + 0.5)" : "(1 + 0)"), ",")}) v (a)) FROM t ORDER BY id`,
+    [["3001.5"], ["3004.5"]],
+  ],
   ["a wrong last term", `SELECT 1 FROM t WHERE ${"id = 1 OR ".repeat(3_000)} nobody`, "42703"],
   ["more words than are allowed", `SELECT 1 WHERE ${"1 = 1 OR ".repeat(500_000)} true`, "54000"],
 ])("a long statement with %s", async (_, text, rows) => {

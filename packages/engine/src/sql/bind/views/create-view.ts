@@ -168,7 +168,9 @@ function* writeDown(
   for (const spellsMerged of [false, true]) {
     yield;
     const query = written(spellsMerged);
+    yield;
     yield* parseAhead(query);
+    yield;
     const problem = problemWith(environment, query, columns);
     yield;
     if (problem === undefined) return { columns, query: withUsesOfText(environment, query) };
