@@ -38,7 +38,7 @@ export interface GroupStates {
   /**
    * Takes the only argument of many rows as a number, where that is exact and not null, in place of `add`. Each class has a
    * loop of its own, so that the call in it is always the same and is inlined. The loops look up the groups of four rows before
-   * they add any: a processor that does not speculate past stores, as in most sandboxes, would otherwise wait at each row.
+   * they add any, since a processor may let no read pass a store whose place it does not know yet.
    */
   addNumbers?(rows: NumberRows): void;
   result(group: number, run: StatementRun): Datum | Promise<Datum>;
