@@ -18,8 +18,14 @@ export function intoOf(select: SelectStmt): IntoClause | undefined {
   return first.intoClause;
 }
 
+/** Attempts at a long statement know its queries by their nodes, so each has to get the same copy. */
+const copiesWithoutInto = new WeakMap<SelectStmt, SelectStmt>();
+
 function withoutInto(select: SelectStmt): SelectStmt {
+  const known = copiesWithoutInto.get(select);
+  if (known !== undefined) return known;
   const copy = { ...select };
+  copiesWithoutInto.set(select, copy);
   let first = copy;
   while (first.larg !== undefined) first = first.larg = { ...first.larg };
   delete first.intoClause;

@@ -1,5 +1,6 @@
-import { beforeAll, expect, test } from "vitest";
+import { beforeAll, expect, test, vi } from "vitest";
 import { simRuntime } from "#runtime/sim/sim-runtime.ts";
+import { KeptExpressions } from "#sql/bind/kept-expressions.ts";
 import { MemoryKv } from "#testing/memory-kv.ts";
 import { SqlClient, runText } from "#testing/sql-client.ts";
 import type { Session } from "./protocol.ts";
@@ -148,4 +149,18 @@ test.each([
   ["more words than are allowed", `SELECT 1 WHERE ${"1 = 1 OR ".repeat(500_000)} true`, "54000"],
 ])("a long statement with %s", async (_, text, rows) => {
   expect(await answer(text)).toEqual(rows);
+});
+
+test("a long UNION takes about as many attempts for a new table as by itself", async () => {
+  const attemptsFor = async (first: string): Promise<number> => {
+    const beginAttempt = vi.spyOn(KeptExpressions.prototype, "beginAttempt");
+    const { error } = await runText(session, `${first}${" UNION ALL SELECT 1".repeat(2_000)}`);
+    const attempts = beginAttempt.mock.calls.length;
+    beginAttempt.mockRestore();
+    expect(error).toBeUndefined();
+    return attempts;
+  };
+  const alone = await attemptsFor("SELECT 1 a");
+  expect(await attemptsFor("CREATE TABLE one AS SELECT 1 a")).toBeLessThan(2 * alone);
+  expect(await attemptsFor("SELECT 1 a INTO other")).toBeLessThan(2 * alone);
 });
