@@ -87,7 +87,7 @@ export function convertInSteps<Result>(
 }
 
 /** Steps take more of the stack than plain calls. A text that `embed` quotes is too long well before this depth. */
-const depthMax = 64;
+export const steppedDepthMax = 64;
 
 class Walk<Result> {
   readonly #conversion: Conversion<Result>;
@@ -103,7 +103,7 @@ class Walk<Result> {
   *large(typeOid: number, datum: LargeValue, place: Place): Steps<Result> {
     const conversion = this.#conversion;
     const inOneGo = (): Result => conversion.inOneGo(typeOid, place)(datum);
-    if (this.#depth >= depthMax && conversion.embed === undefined) return inOneGo();
+    if (this.#depth >= steppedDepthMax && conversion.embed === undefined) return inOneGo();
     let result: Result;
     if (datum instanceof Jsonb || typeof datum === "string") {
       result = yield* conversion.document(datum, typeOid);

@@ -6,6 +6,7 @@ import type { BinaryReader } from "#sql/types/binary-reader.ts";
 import { SqlArray } from "#sql/types/datum.ts";
 import type { Datum } from "#sql/types/datum.ts";
 import type { InputContext } from "#sql/types/format-settings.ts";
+import { steppedDepthMax } from "#sql/types/nested-steps.ts";
 import { defineType } from "#sql/types/sql-type.ts";
 import type {
   BinaryForm,
@@ -17,14 +18,7 @@ import type {
   TypeOrder,
 } from "#sql/types/sql-type.ts";
 import { arrayCodec, itemsInSteps } from "#sql/types/stored-array.ts";
-import {
-  compareLists,
-  keyIn,
-  readField,
-  steppedDepthMax,
-  writeField,
-  writeKeyParts,
-} from "./list-forms.ts";
+import { compareLists, keyIn, readField, writeField, writeKeyParts } from "./list-forms.ts";
 import { plainArray } from "./plain-array.ts";
 
 /** Items first, then number of dimensions, then their bounds. */

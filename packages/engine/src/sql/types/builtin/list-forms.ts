@@ -5,7 +5,7 @@ import type { Steps } from "#base/steps.ts";
 import type { BinaryReader } from "#sql/types/binary-reader.ts";
 import type { Datum } from "#sql/types/datum.ts";
 import type { InputContext } from "#sql/types/format-settings.ts";
-import { isLargeValue } from "#sql/types/nested-steps.ts";
+import { isLargeValue, steppedDepthMax } from "#sql/types/nested-steps.ts";
 import type { SqlType, TypeHash, TypeOrder } from "#sql/types/sql-type.ts";
 import { readBinary, writeBinary } from "#sql/types/type-parts.ts";
 import { isSmall } from "./bigint-forms.ts";
@@ -78,9 +78,6 @@ export function readField(type: SqlType, reader: BinaryReader, context: InputCon
 
 /** -1, in the place of a part's length. */
 const nullLength = 0xffff_ffff;
-
-/** Steps take more of the stack than plain calls, so parts that lie deeper are written in one go. */
-export const steppedDepthMax = 64;
 
 /** Adds a field or an item in its binary form, unless it is large: then the steps do that. `depth` is that of the list. */
 export function writeField(

@@ -7,6 +7,7 @@ import { oids } from "#sql/types/builtin-types.ts";
 import { SqlRecord } from "#sql/types/datum.ts";
 import type { Datum } from "#sql/types/datum.ts";
 import type { InputContext } from "#sql/types/format-settings.ts";
+import { steppedDepthMax } from "#sql/types/nested-steps.ts";
 import { completeRecord } from "#sql/types/record-fields.ts";
 import { defineType } from "#sql/types/sql-type.ts";
 import type {
@@ -20,7 +21,7 @@ import type {
   ValueCodec,
 } from "#sql/types/sql-type.ts";
 import { codecOf, hashOf, orderOf } from "#sql/types/type-parts.ts";
-import { listKey, readField, steppedDepthMax, writeField } from "./list-forms.ts";
+import { listKey, readField, writeField } from "./list-forms.ts";
 
 /* What the type record and composite types share: rows whose fields bring their types along. */
 
