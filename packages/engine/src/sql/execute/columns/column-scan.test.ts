@@ -41,3 +41,18 @@ test("a scan whose spans have few rows mostly goes by rows, and by columns again
   expect(await runs("9")).toBeLessThan(10);
   expect(await runs("CASE WHEN g <= 10 THEN 9 ELSE 300 END")).toBeGreaterThan(60);
 });
+
+test("sums of columns stay exact beyond a double, in one group and in several", async () => {
+  const session = await (await SqlClient.inMemory()).connect();
+  const rowsOf = async (text: string) => (await runText(session, text)).results.at(-1)?.rows;
+  const large = 2n ** 51n + 1n;
+  await runText(
+    session,
+    `CREATE TABLE t (id int PRIMARY KEY, k int, b bigint, n numeric);
+     INSERT INTO t SELECT g, g % 2, ${large}, ${large} FROM generate_series(1, 102) g`,
+  );
+  const sums = (count: bigint) => [String(count * large), String(count * large), String(large)];
+  const list = "sum(b), sum(n), round(avg(n))";
+  expect(await rowsOf(`SELECT ${list} FROM t`)).toEqual([sums(102n)]);
+  expect(await rowsOf(`SELECT ${list} FROM t GROUP BY k`)).toEqual([sums(51n), sums(51n)]);
+});
