@@ -14,8 +14,29 @@ import { findTypeSpec } from "#sql/types/type.ts";
 import type { TypeSpec } from "#sql/types/type.ts";
 import { typmodCoercion } from "#sql/types/typmod.ts";
 
+/**
+ * Names of schemas and extensions are those of a whole database, and scripts use the same ones. So each worker of the
+ * test runner, which runs one file at a time, has a database of its own.
+ */
+async function databaseOfWorker(serverUrl: string | undefined): Promise<string | undefined> {
+  const worker = process.env["VITEST_POOL_ID"];
+  if (serverUrl === undefined || worker === undefined) return serverUrl;
+  const name = `holo_worker_${Number(worker)}`;
+  const client = new pg.Client({ connectionString: serverUrl });
+  await client.connect();
+  try {
+    const found = await client.query("SELECT FROM pg_database WHERE datname = $1", [name]);
+    if (found.rowCount === 0) await client.query(`CREATE DATABASE ${name} TEMPLATE template0`);
+  } finally {
+    await client.end();
+  }
+  const url = new URL(serverUrl);
+  url.pathname = name;
+  return url.href;
+}
+
 /** Where tests find a PostgreSQL to compare with; without it they skip. */
-export const oracleUrl = process.env["HOLO_TEST_POSTGRES_URL"];
+export const oracleUrl = await databaseOfWorker(process.env["HOLO_TEST_POSTGRES_URL"]);
 
 /** One argument of a call: `["numeric", "1.5"]`; a null text is NULL, the type `unknown` a bare literal. */
 export type TypedText = readonly [type: string, text: string | null];

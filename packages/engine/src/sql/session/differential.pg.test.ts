@@ -36,7 +36,7 @@ async function compare(pair: Pair, text: string): Promise<void> {
   // The layout has nothing to do with the protocol, so two runs try both of each.
   const run = pair.keyLayout === "USING HASH" ? runDescribedText : runText;
   const actual = await answerOf(pair.session, withKeyLayout(text, pair.keyLayout), run);
-  expect(comparable(text, actual)).toEqual(comparable(text, expected));
+  expect(comparable(text, actual), text).toEqual(comparable(text, expected));
 }
 
 const directory = new URL("./testdata/differential/", import.meta.url);
