@@ -1,7 +1,9 @@
 import { andThen, type Eventual } from "#base/and-then.ts";
 import { tablePrefix } from "#base/keys.ts";
 import { isRowId } from "#catalog/descriptor.ts";
-import type { InsertPlan } from "#sql/bind/query-plan.ts";
+import { hasEffects, someExpression } from "#sql/bind/expression-walk.ts";
+import type { Expression } from "#sql/bind/expression.ts";
+import type { InsertPlan, QueryPlan } from "#sql/bind/query-plan.ts";
 import type { Datum, Row } from "#sql/types/datum.ts";
 import { batchBytesMax, leastBytes } from "./batch-bytes.ts";
 import type { BulkInsert } from "./bulk-insert.ts";
@@ -47,6 +49,29 @@ const batchKeysMax = 2_048;
 /** Fewer keys are as quickly looked for one by one as with a scan between the first and the last. */
 const scannedRowsMin = 100;
 
+/**
+ * Whether it is an upsert that leaves no trace before it reads its key. That read checks the catalog as well, and saves the
+ * request for it. An outdated plan must not take a number from a sequence, though.
+ */
+function readsFirst({ onConflict, source, defaults, checks }: InsertPlan): boolean {
+  return (
+    onConflict?.action.kind === "update" &&
+    isOneRowWithoutTrace(source) &&
+    defaults.every(({ value }) => leavesNoTrace(value)) &&
+    checks.every(({ condition }) => leavesNoTrace(condition))
+  );
+}
+
+function isOneRowWithoutTrace(plan: QueryPlan): boolean {
+  return plan.kind === "project"
+    ? isOneRowWithoutTrace(plan.input) && plan.expressions.every(leavesNoTrace)
+    : plan.kind === "values" && plan.rows.length === 1 && plan.rows.flat().every(leavesNoTrace);
+}
+
+function leavesNoTrace(expression: Expression): boolean {
+  return !hasEffects(expression) && !someExpression(expression, ({ kind }) => kind === "subquery");
+}
+
 export class InsertOperator implements Operator {
   readonly #plan: InsertPlan;
   readonly #source: Operator;
@@ -57,6 +82,7 @@ export class InsertOperator implements Operator {
   readonly #checkedInsert: CheckedInsert;
   readonly #returning: RowMaker | undefined;
   readonly #prefix: Uint8Array;
+  readonly #readsFirst: boolean;
   readonly runSingle: RunSingle | undefined;
 
   constructor(plan: InsertPlan, compiler: PlanCompiler, source = compiler.operator(plan.source)) {
@@ -80,6 +106,7 @@ export class InsertOperator implements Operator {
     this.#checkedInsert = new CheckedInsert(plan, compiler, this.#writer, runSingle !== undefined);
     this.#returning = plan.returning === undefined ? undefined : compiler.maker(plan.returning);
     this.#prefix = tablePrefix(plan.table.id);
+    this.#readsFirst = readsFirst(plan);
     this.runSingle = runSingle && ((frame) => this.#insertSingle(runSingle, frame));
   }
 
@@ -91,7 +118,8 @@ export class InsertOperator implements Operator {
   #insertSingle(source: RunSingle, frame: Frame): Eventual<readonly Row[]> {
     const { run } = frame;
     const isBlind = this.#isBlind(run);
-    const finding = run.verifyCatalog(this.#prefix)?.then(() => source(frame)) ?? source(frame);
+    const verifying = this.#readsFirst ? undefined : run.verifyCatalog(this.#prefix);
+    const finding = verifying?.then(() => source(frame)) ?? source(frame);
     const place = { number: 0, isStored: false };
     const inserting = andThen(finding, (rows) => this.#insert(rows, isBlind, frame, place));
     return andThen(inserting, ({ rows }) => {
