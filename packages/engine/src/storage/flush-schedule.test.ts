@@ -4,7 +4,7 @@ import { simRuntime } from "#runtime/sim/sim-runtime.ts";
 import { FlushSchedule, type Growth } from "./flush-schedule.ts";
 
 const layer = { intentCount: 0 };
-const nothing: Growth = { singleBytes: 0, runBytes: 0, layerCount: 0 };
+const nothing: Growth = { singleBytes: 0, pointBytes: 0, runBytes: 0, layerCount: 0 };
 const mebibyte = 2 ** 20;
 
 /** When the node first flushes, if so many bytes are written ten times a second. */
@@ -73,6 +73,17 @@ test.each([
     100,
   ],
   ["or with twelve layers", times(12, { runBytes: mebibyte, layerCount: 1 }), 1_100],
+  ["small commits fill it at 12 MiB", times(12, { pointBytes: mebibyte }), 1_100],
+  ["and keep it from being calm", times(12, { pointBytes: 100_000 }), 2_000],
 ])("%s", async (_, growths, flushedAtMs) => {
   expect(await flushesMs(growths)).toEqual([flushedAtMs]);
+});
+
+test("an overlay that is full of small commits is as overdue as one that is full of others", () => {
+  const flushes = { flush: () => Promise.resolve(), isQueued: () => false };
+  const schedule = new FlushSchedule(simRuntime(1), {}, flushes);
+  const overdueMebibytes = (bytes: number) =>
+    schedule.overdueBytes([{ bytes, pointBytes: bytes, runBytes: 0 }]) / mebibyte;
+  expect(overdueMebibytes(12 * mebibyte)).toBeCloseTo(4);
+  expect(overdueMebibytes(40 * mebibyte)).toBeCloseTo(32);
 });

@@ -10,6 +10,11 @@ const busyBytesMin = 16 * 1024;
 const busyIntervalsMax = 20;
 /** So many times as many bytes may wait in runs. */
 const runsPerSingle = 16;
+/**
+ * And so many times as many from small commits. Those lie all over their tables, so a flush writes most of the pages
+ * whether it has 20,000 rows or three times that.
+ */
+const pointsPerSingle = 3;
 /** A read of one key looks into each. */
 const layersMax = 12;
 const overdueBytesPerLayer = 2 * 2 ** 20;
@@ -32,8 +37,10 @@ interface Flushes {
 
 /** What has been applied. */
 export interface Growth {
-  /** Of versions and intents that lie by themselves. */
+  /** Of versions and intents that lie by themselves, other than the versions of small commits. */
   readonly singleBytes: number;
+  /** Of those versions. */
+  readonly pointBytes: number;
   readonly runBytes: number;
   readonly layerCount: number;
 }
@@ -47,13 +54,14 @@ export interface Growth {
 export class FlushSchedule {
   /** So many bytes of runs may wait on purpose. */
   readonly #runBytesMax: number;
+  readonly #pointBytesMax: number;
   readonly #runtime: Runtime;
   readonly #flushes: Flushes;
   readonly #intervalMs: number;
   readonly #singleBytesMax: number;
   readonly #intervalsMax: number;
   /** Since the last flush began. */
-  #waiting = { singleBytes: 0, runBytes: 0, layerCount: 0 };
+  #waiting = { singleBytes: 0, pointBytes: 0, runBytes: 0, layerCount: 0 };
   #timer: Cancel | undefined;
   /** The last flush found no room. */
   #isStuck = false;
@@ -68,6 +76,7 @@ export class FlushSchedule {
     const share = limitShares[(options.nodeId ?? 1) % limitShares.length] ?? 1;
     this.#singleBytesMax = share * (options.overlayBytesMax ?? 4 * 2 ** 20);
     this.#runBytesMax = runsPerSingle * this.#singleBytesMax;
+    this.#pointBytesMax = pointsPerSingle * this.#singleBytesMax;
     this.#intervalsMax = Math.round(share * busyIntervalsMax);
   }
 
@@ -79,6 +88,7 @@ export class FlushSchedule {
     if (this.#flushes.isQueued() || (this.#isStuck && this.#timer !== undefined)) return;
     const waiting = this.#waiting;
     waiting.singleBytes += growth.singleBytes;
+    waiting.pointBytes += growth.pointBytes;
     waiting.runBytes += growth.runBytes;
     waiting.layerCount += growth.layerCount;
     const fillsIt = this.#fillOf(growth) >= 1;
@@ -89,20 +99,25 @@ export class FlushSchedule {
     else if (this.#timer === undefined) this.#flushWhenCalm(this.#intervalsMax, 0);
   }
 
-  /** The bytes of the layers, without the runs that may wait. Layers beyond those of two flushes count for more, since they slow every read. */
-  overdueBytes(layers: readonly Pick<OverlayLayer, "bytes" | "runBytes">[]): number {
+  /**
+   * The bytes of the layers, without what runs and small commits may have beyond the limit for others. Layers beyond those of two
+   * flushes count for more, since they slow every read.
+   */
+  overdueBytes(layers: readonly Pick<OverlayLayer, "bytes" | "pointBytes" | "runBytes">[]): number {
     let bytes = Math.max(0, layers.length - 2 * layersMax) * overdueBytesPerLayer;
-    let runBytes = 0;
+    let [pointBytes, runBytes] = [0, 0];
     for (const layer of layers) {
       bytes += layer.bytes;
+      pointBytes += layer.pointBytes;
       runBytes += layer.runBytes;
     }
-    return bytes - Math.min(runBytes, this.#runBytesMax);
+    const extraPointBytes = Math.min(pointBytes, this.#pointBytesMax) * (1 - 1 / pointsPerSingle);
+    return bytes - Math.floor(extraPointBytes) - Math.min(runBytes, this.#runBytesMax);
   }
 
   /** A flush has begun, whoever asked for it. */
   began(): void {
-    this.#waiting = { singleBytes: 0, runBytes: 0, layerCount: 0 };
+    this.#waiting = { singleBytes: 0, pointBytes: 0, runBytes: 0, layerCount: 0 };
     this.#isPutOff = false;
     this.#timer?.();
     this.#timer = undefined;
@@ -113,8 +128,12 @@ export class FlushSchedule {
     this.#timer?.();
   }
 
-  #fillOf({ singleBytes, runBytes }: Growth): number {
-    return singleBytes / this.#singleBytesMax + runBytes / this.#runBytesMax;
+  #fillOf({ singleBytes, pointBytes, runBytes }: Growth): number {
+    return (
+      singleBytes / this.#singleBytesMax +
+      pointBytes / this.#pointBytesMax +
+      runBytes / this.#runBytesMax
+    );
   }
 
   /**
@@ -123,9 +142,9 @@ export class FlushSchedule {
    */
   #flushWhenCalm(intervalsLeft: number, calmIntervals: number): void {
     const waiting = this.#waiting;
-    const bytesBefore = waiting.singleBytes + waiting.runBytes;
+    const bytesBefore = bytesOf(waiting);
     this.#timer = this.#runtime.clock.after(this.#intervalMs, () => {
-      const isBusy = waiting.singleBytes + waiting.runBytes - bytesBefore >= busyBytesMin;
+      const isBusy = bytesOf(waiting) - bytesBefore >= busyBytesMin;
       const calm = isBusy ? 0 : calmIntervals + 1;
       const isCalm = calm > waiting.runBytes / runBytesPerInterval || calm >= calmIntervalsMax;
       if (isCalm || intervalsLeft <= 1) this.#flush();
@@ -154,4 +173,8 @@ export class FlushSchedule {
       },
     );
   }
+}
+
+function bytesOf({ singleBytes, pointBytes, runBytes }: Growth): number {
+  return singleBytes + pointBytes + runBytes;
 }

@@ -36,6 +36,8 @@ export interface IntentChange {
 
 /** Memory of a version in addition to its bytes. */
 const versionOverheadBytes = 160;
+/** A batch with no more writes is taken for that of a statement about single rows. */
+const pointWritesMax = 16;
 
 /**
  * Batches that were applied but not flushed, as an ordered map from each key to its versions, newest first.
@@ -53,6 +55,7 @@ export class OverlayLayer implements RunChanges {
   readonly #intentRuns = new Map<string, RunChange>();
   #bytes = 0;
   #runBytes = 0;
+  #pointBytes = 0;
   #maxTimestamp: Timestamp = zeroTimestamp;
 
   /** Keys and values of versions and intents, and their overhead. */
@@ -63,6 +66,11 @@ export class OverlayLayer implements RunChanges {
   /** The part of them that lies in runs. */
   get runBytes(): number {
     return this.#runBytes;
+  }
+
+  /** The part of them that small batches have written. */
+  get pointBytes(): number {
+    return this.#pointBytes;
   }
 
   get keyCount(): number {
@@ -145,11 +153,13 @@ export class OverlayLayer implements RunChanges {
   /** Adds writes [from, to) of the batch. */
   add(rangeId: RangeId, batch: WriteBatch, from: number, to: number): void {
     const shared = this.#begin(rangeId, batch);
+    const bytesBefore = this.#bytes;
     for (let at = from; at < to; at++) {
       const write = batch.writes[at];
       assert(write !== undefined, "write batch has a hole");
       this.#addOne(shared, write);
     }
+    if (batch.writes.length <= pointWritesMax) this.#pointBytes += this.#bytes - bytesBefore;
   }
 
   /** How many of the writes `addRun` would have to look at one by one, or of the versions between them. */

@@ -6,7 +6,7 @@ import type { HeldLog } from "./disk-reserve.ts";
 export interface StoreOptions {
   /** How long an applied batch waits for its flush, unless many follow it. Default 500 ms. */
   readonly flushIntervalMs?: number;
-  /** A flush starts early when the overlay reaches this size, of which runs count a sixteenth. Default 4 MiB. */
+  /** A flush starts early when the overlay reaches this size, of which small commits count a third, and runs a sixteenth. Default 4 MiB. */
   readonly overlayBytesMax?: number;
   /** Rows in one write of a flush: 1 µs each on the event loop. Default 3,000; tests use few. */
   readonly flushRowsMax?: number;

@@ -210,7 +210,7 @@ export class Store {
     const isCrowded = crowd > Math.min(sliceWrites, this.runWritesMin ** 2);
     if (isCrowded) this.#setLayers([new OverlayLayer(), ...this.#layers]);
     const layer = this.#activeLayer();
-    const { bytes: bytesBefore, runBytes: runBytesBefore } = layer;
+    const { bytes: bytesBefore, runBytes: runBytesBefore, pointBytes: pointBytesBefore } = layer;
     if (batch !== undefined) this.#applyBatch(layer, rangeId, batch);
     for (const each of batches ?? none) this.#applyBatch(layer, rangeId, each);
     for (const each of runBatches) {
@@ -225,8 +225,10 @@ export class Store {
     if (state !== undefined) this.#applyState(layer, rangeId, state);
     layer.setApplied(rangeId, appliedIndex);
     const runBytes = layer.runBytes - runBytesBefore;
-    const singleBytes = layer.bytes - bytesBefore - runBytes;
-    this.#schedule.grew(layer, { singleBytes, runBytes, layerCount: isCrowded ? 1 : 0 });
+    const pointBytes = layer.pointBytes - pointBytesBefore;
+    const singleBytes = layer.bytes - bytesBefore - runBytes - pointBytes;
+    const layerCount = isCrowded ? 1 : 0;
+    this.#schedule.grew(layer, { singleBytes, pointBytes, runBytes, layerCount });
   }
 
   /**
@@ -250,7 +252,12 @@ export class Store {
     if (state !== undefined) this.#applyState(layer, rangeId, state);
     layer.setApplied(rangeId, appliedIndex);
     this.#setLayers([new OverlayLayer(), layer, ...this.#layers.filter((l) => !l.isEmpty)]);
-    this.#schedule.grew(layer, { singleBytes: layer.bytes, runBytes: 0, layerCount: 1 });
+    this.#schedule.grew(layer, {
+      singleBytes: layer.bytes,
+      pointBytes: 0,
+      runBytes: 0,
+      layerCount: 1,
+    });
   }
 
   /** 0 when nothing was applied. */
