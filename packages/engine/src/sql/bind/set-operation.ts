@@ -174,15 +174,17 @@ export function combine(
   };
 }
 
-/** Literals without a type take that of the other side, which the text of a view says. */
-function settleNotes(
+/**
+ * Literals without a type take that of the other side, which the text of a view says. A side that is an operation has
+ * settled its own.
+ */
+export function settleNotes(
   environment: Environment,
   side: SelectStmt | undefined,
   columns: readonly OutputColumn[],
 ): void {
   const { notes } = environment;
   if (notes === undefined || side === undefined) return;
-  for (const inner of [side.larg, side.rarg]) settleNotes(environment, inner, columns);
   const note = notes.selects.get(side);
   if (note === undefined) return;
   const targets = note.targets.map((target, at) => {

@@ -11,7 +11,7 @@ import type { Environment, QueryRequest } from "./environment.ts";
 import type { OutputColumn, QueryPlan, WithPlan } from "./query-plan.ts";
 import { inOrderOfUse, isExempt, recursiveForm, type RecursiveForm } from "./recursion-rules.ts";
 import { bindSearchAndCycle, handingOn, withAdded } from "./search-cycle.ts";
-import { targetPosition } from "./set-operation.ts";
+import { settleNotes, targetPosition } from "./set-operation.ts";
 import { textType } from "./type-ref.ts";
 
 type BoundCte = WithPlan["ctes"][number];
@@ -183,6 +183,7 @@ function bindRecursive(
     });
   }
   const coerced = coerceStep(environment, { name, start: larg, step: rarg }, step, own);
+  for (const side of [larg, rarg]) settleNotes(environment, side, own);
   return {
     kind: "recursive",
     cteId: place.id,

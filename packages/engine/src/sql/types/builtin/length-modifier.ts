@@ -1,5 +1,5 @@
 import { SqlError } from "#base/errors.ts";
-import { characterCount, sliceCharacters } from "#sql/types/characters.ts";
+import { sliceCharacters } from "#sql/types/characters.ts";
 import type { TypeModifier } from "#sql/types/sql-type.ts";
 import {
   invalidTypeModifier,
@@ -46,12 +46,13 @@ export function lengthModifier(
 
 function fitText(text: string, length: number, isExplicit: boolean, typeName: string): string {
   // No text has more characters than UTF-16 units.
-  if (text.length <= length || characterCount(text) <= length) return text;
-  if (!isExplicit && /[^ ]/.test(sliceCharacters(text, length))) {
+  if (text.length <= length) return text;
+  const fitting = sliceCharacters(text, 0, length);
+  if (!isExplicit && /[^ ]/.test(text.slice(fitting.length))) {
     throw new SqlError(
       "string_data_right_truncation",
       `value too long for type ${typeName}(${length})`,
     );
   }
-  return sliceCharacters(text, 0, length);
+  return fitting;
 }

@@ -38,3 +38,14 @@ select pg_get_viewdef('v18'::regclass), pg_get_viewdef('v18'::regclass, true);
 select pg_get_viewdef('v19'::regclass), pg_get_viewdef('v19'::regclass, true);
 select pg_get_viewdef('v20'::regclass), pg_get_viewdef('v20'::regclass, true);
 select pg_get_viewdef('v21'::regclass), pg_get_viewdef('v21'::regclass, true);
+-- Literals without a type get theirs from the innermost operation that they stand in.
+create view settled_chain as select '1' as a, null as b union all select 2, 'x' union all select '3', null union all select 4.5, 'y';
+create view settled_nested as select 1.5 as a union (select '2' union select 3 order by 1 limit 2) union (select '4' intersect (select 4 except select '5'));
+create view settled_rounds as with recursive r(a, b) as (select 1, 'x' union select '2', null union all select a + 1, 'y' from r where a < 3) select * from r;
+select pg_get_viewdef('settled_chain'), pg_get_viewdef('settled_nested'), pg_get_viewdef('settled_rounds');
+select * from settled_chain order by 1;
+select * from settled_nested order by 1;
+select * from settled_rounds order by 1, 2;
+create view settled_start as with recursive r(a, b) as (select 'x', 1 union all select null, '2' from r where b < 2) select * from r;
+select pg_get_viewdef('settled_start');
+select * from settled_start order by 2;
