@@ -87,3 +87,18 @@ test.each([
 ])("a large hstore is written as a small one is: %s", async (value, start) => {
   expect(await rows(`SELECT left(${value}, ${start.length}) FROM t`)).toEqual([[start]]);
 });
+
+test.each([
+  [
+    "(array_fill('glad'::mood, '{70000}', '{0}') || '{NULL,sad}')::text[]",
+    "[69999:]",
+    "{glad,NULL,sad}",
+  ],
+  ["array_fill('sad'::text, '{2,35000}')::mood[]", "[2:][34999:]", "{{sad,sad}}"],
+  ["array_fill('t'::regclass, '{70000}')::text[]", "[70000]", "t"],
+  ["(array_fill('sad'::text, '{70000}') || 'cross'::text)::mood[]", "[1]", undefined],
+])("a cast that needs the catalog is made in steps: %s", async (cast, subscript, expected) => {
+  await rows("DROP TYPE IF EXISTS mood; CREATE TYPE mood AS ENUM ('sad', 'glad')");
+  const outcome = await rows(`SELECT (${cast})${subscript}`);
+  expect([outcome, jobCount]).toEqual([expected === undefined ? "22P02" : [[expected]], 0]);
+});

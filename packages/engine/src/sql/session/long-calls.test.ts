@@ -361,7 +361,7 @@ test.each([
   `(array_fill(id / 3.0, '{70000}')::numeric(9, 2)[])[70000]`,
   `(array_fill(v::varchar, '{70000}')::varchar(1)[])[70000]`,
   // The catalog is not there, so the thread gives this one back.
-  `md5(array_fill('glad'::mood, ARRAY[70000 + id])::text[]::text)`,
+  `md5(array_to_json(array_fill('glad'::mood, ARRAY[70000 + id]), true)::text)`,
   `${long()}::int`,
   `repeat(v, 700000) ~ '('`,
   // These texts are not long, but their patterns take many steps.

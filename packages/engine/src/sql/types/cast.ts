@@ -1,3 +1,4 @@
+import { stepLength } from "#base/steps.ts";
 import { oids } from "./builtin-types.ts";
 import { castRows as commonCasts } from "./cast-table.ts";
 import type { CastContext, CastFunction, CastRow } from "./cast-table.ts";
@@ -11,6 +12,7 @@ import type { SqlType } from "./type.ts";
 import { typmodCoercion } from "./typmod.ts";
 import { largeTextSteps } from "./large-text.ts";
 import { parseTextInSteps } from "./long-input.ts";
+import { decodeInSteps } from "./undecoded.ts";
 
 export type { CastContext } from "./cast-table.ts";
 
@@ -208,10 +210,32 @@ function castSteps(sourceOid: number, targetOid: number): ScalarFunction["steps"
   if (isFromText && (targetOid === oids.json || targetOid === oids.jsonb)) {
     return ([text], context) => parseTextInSteps(targetOid, String(text), context);
   }
+  if (isTrueArrayType(sourceOid) && isTrueArrayType(targetOid)) {
+    return nameArraySteps(getType(sourceOid).elementOid, getType(targetOid).elementOid);
+  }
   const isToText = targetOid === oids.text || (targetOid === oids.json && sourceOid === oids.jsonb);
   if (!isToText || getType(sourceOid).text.mayBeLarge !== true) return undefined;
   return function* ([datum = null], context) {
     const steps = largeTextSteps(sourceOid, datum, context);
     return steps === undefined ? formatText(sourceOid, datum, context) : yield* steps;
+  };
+}
+
+/** Labels of enums and names of objects are in the catalog, which a thread does not have. None takes long by itself. */
+function nameArraySteps(sourceItemOid: number, targetItemOid: number): ScalarFunction["steps"] {
+  const isNamed = (oid: number): boolean => {
+    const { category, byValue, text } = getType(oid);
+    return category === "E" || (byValue && text.dependsOn === "schema");
+  };
+  const convert = findAnyCast(sourceItemOid, targetItemOid)?.convert;
+  if (convert === undefined || ![sourceItemOid, targetItemOid].some(isNamed)) return undefined;
+  return function* ([array = null], context) {
+    if (!(array instanceof SqlArray)) return array;
+    yield* decodeInSteps([array]);
+    const items: Datum[] = [];
+    for (const item of array.items) {
+      if (items.push(item === null ? null : convert(item, context, -1)) % stepLength === 0) yield;
+    }
+    return new SqlArray(targetItemOid, items, array.dimensions);
   };
 }
