@@ -549,7 +549,11 @@ export class Transaction implements KvTransaction {
       locks: this.#lockTable(),
       snapshot: this.#snapshot,
       buffer: this.#buffer,
-      dependencies: new CommitDependencies(this.#node.router, this.#options),
+      dependencies: new CommitDependencies(
+        this.#node.router,
+        this.#node.runtime.clock,
+        this.#options,
+      ),
     }));
   }
 

@@ -21,6 +21,7 @@ export class PendingCommit {
   readonly batch: WriteBatch;
   readonly #proposer: Proposer;
   #outcome: "pending" | "applied" | "lost" = "pending";
+  #waiters: (() => void)[] | undefined;
 
   /** The batch's writes are in key order. */
   constructor(batch: WriteBatch, proposer: Proposer) {
@@ -39,6 +40,13 @@ export class PendingCommit {
   /** Call it before its latch is released. An outcome that nobody knows counts as lost. */
   end(outcome: "applied" | "lost"): void {
     this.#outcome = outcome;
+    for (const wake of this.#waiters ?? []) wake();
+  }
+
+  /** Resolves when it is pending no more. */
+  ended(): Promise<void> {
+    if (!this.isPending) return Promise.resolve();
+    return new Promise((resolve) => (this.#waiters ??= []).push(resolve));
   }
 
   /** Whether it has taken effect by the time that this proposer's next command does. */
