@@ -3,7 +3,7 @@ import { ByteWriter } from "#base/byte-writer.ts";
 import type { NodeId, RangeId, Span } from "#base/ids.ts";
 import { advisoryLocksSpan } from "#base/keys.ts";
 import { spansOverlap } from "#base/spans.ts";
-import type { Network, Runtime } from "#runtime/ports.ts";
+import type { Cancel, Network, Runtime } from "#runtime/ports.ts";
 import type { Lease } from "./lease.ts";
 import { readOwner, readStrength, writeOwner, writeStrength } from "./lock-owner.ts";
 import type { LockTable } from "./lock-table.ts";
@@ -38,6 +38,8 @@ export class LockHandover {
   readonly #options: LockHandoverOptions;
   /** For each range, the lease whose locks were received lately. */
   readonly #received = new Map<RangeId, number>();
+  /** For each range, what ends the wait for the lease that is to follow its latest locks. */
+  readonly #waits = new Map<RangeId, Cancel>();
   /** The last frame that had all locks of the range with the advisory ones. */
   #lastWhole:
     | { readonly rangeId: RangeId; readonly leaseSequence: number; readonly atMs: number }
@@ -119,14 +121,23 @@ export class LockHandover {
       if (count < locksMax && descriptor && spansOverlap(descriptor.span, advisoryLocksSpan)) {
         this.#lastWhole = { rangeId, leaseSequence, atMs: runtime.clock.monotonicMs() };
       }
-      runtime.clock.after(leaseAwaitedMs, () => {
-        if (this.#received.get(rangeId) === leaseSequence) this.#received.delete(rangeId);
-        const { descriptor, isLeaseholder = false } = replica(rangeId) ?? {};
-        if (descriptor !== undefined && !isLeaseholder) locks.forget(descriptor.span);
-      });
+      this.#awaitLease(rangeId);
     } catch (error) {
       if (!(error instanceof MalformedBytes)) throw error;
       runtime.log.warn("malformed locks of another node", { reason: error.message });
     }
+  }
+
+  /** Drops the range's locks if no lease follows them. The wait for an earlier one must not drop these. */
+  #awaitLease(rangeId: RangeId): void {
+    const { locks, runtime, replica } = this.#options;
+    this.#waits.get(rangeId)?.();
+    const cancel = runtime.clock.after(leaseAwaitedMs, () => {
+      this.#waits.delete(rangeId);
+      this.#received.delete(rangeId);
+      const { descriptor, isLeaseholder = false } = replica(rangeId) ?? {};
+      if (descriptor !== undefined && !isLeaseholder) locks.forget(descriptor.span);
+    });
+    this.#waits.set(rangeId, cancel);
   }
 }

@@ -234,3 +234,22 @@ test("no update is lost or refused when the lease moves under them", async () =>
   await time.run(Promise.all(work));
   expect(await valueOf()).toBe(72);
 });
+
+test("a row's lock comes along with a lease that was at the same node ten seconds before", async () => {
+  const { cluster, time, first, second, send, valueOf } = await open(103);
+  const move = (from: number, to: number) =>
+    expect(cluster.node(from).running.stores.replica(1)?.transferLease(to)).toBe(true);
+  await time.run(first(`${readCommitted}; ${increment}`));
+  move(1, 3);
+  await time.runFor(2_000);
+  move(3, 1);
+  // The wait for the first of these leases ends between the locks and the lease of the third move.
+  await time.runFor(8_000 - roundMs / 2);
+  move(1, 3);
+  await time.runFor(1_000);
+  const { answer } = await send(second, increment);
+  await time.runFor(10 * roundMs);
+  expect(await time.run(first("COMMIT"))).not.toContain("ERROR");
+  expect(await time.run(answer)).toContain("UPDATE 1");
+  expect(await valueOf()).toBe(2);
+});
