@@ -155,6 +155,12 @@ export class RaftNode {
     campaign(this.#state, "preVote");
   }
 
+  /** A leader that is handing over takes no proposals. */
+  get isTransferring(): boolean {
+    const state = this.#state;
+    return state.transferee !== nobody || state.hasTimeoutNowLeft;
+  }
+
   /** A change of the members is on its way to the leader: others than now may decide the next election. */
   get isChangingMembers(): boolean {
     const { pendingConfigurationIndex, configuration, log } = this.#state;
@@ -458,7 +464,7 @@ export class RaftNode {
     const state = this.#state;
     if (!state.isLeader) return "notLeader";
     if (!state.isVoter) return "removed";
-    if (state.transferee !== nobody || state.hasTimeoutNowLeft) return "transferring";
+    if (this.isTransferring) return "transferring";
     const wouldBe = state.uncommittedBytes + commandBytes;
     if (state.uncommittedBytes > 0 && wouldBe > state.limits.uncommittedBytesMax) {
       return "tooMuchUncommitted";

@@ -401,10 +401,12 @@ export class ServingLocks {
     };
   }
 
-  #refuse({ keys }: LockRequest): RangeRefusal | undefined {
+  #refuse({ keys, conflict }: LockRequest): RangeRefusal | undefined {
     const range = this.#range;
     const refusal = range.refusalAtPresent();
     if (refusal !== undefined) return refusal;
+    // Reads go on until the successor has the whole log, but the locks have left. It would not know one that is granted now.
+    if (range.replica.raft.isTransferring && conflict !== "reclaim") return range.notLeaseholder();
     return keys.every((key) => range.holdsKey(key)) ? undefined : range.mismatch(spanOfKeys(keys));
   }
 }

@@ -253,3 +253,37 @@ test("a row's lock comes along with a lease that was at the same node ten second
   expect(await time.run(answer)).toContain("UPDATE 1");
   expect(await valueOf()).toBe(2);
 });
+
+test.each([
+  ["in one range", 1],
+  ["across ranges", 2],
+])("no block %s is refused while the lease goes to and fro", async (_, rangeId) => {
+  const { cluster, time, clients } = await open(200 + rangeId, 8);
+  const { splits } = cluster.node(1).running.cluster;
+  if (rangeId === 2) await time.run(splits.splitAt(tablePrefix(splitTableId + 1)));
+  await time.runFor(2_000);
+  cluster.network.setFaults({ ...calmLink, delayMsMin: 0.1, delayMsMax: 4 });
+  const errors: string[] = [];
+  const load = { isOver: false, nextId: 10 };
+  const change = "UPDATE t SET n = (n + 1) % 900 WHERE id = 1";
+  const work = clients.map(async (client) => {
+    while (!load.isOver) {
+      const insert = `INSERT INTO parent VALUES (${load.nextId++})`;
+      for (const text of [readCommitted, insert, change, "COMMIT"]) {
+        const answer = await client(text);
+        if (answer.includes("ERROR")) errors.push(answer);
+      }
+    }
+  });
+  let moveCount = 0;
+  for (let turn = 0; turn < 30; turn++) {
+    await time.runFor(150 + turn);
+    const from = cluster.leaseholder(rangeId);
+    const replica = from === undefined ? from : cluster.node(from).running.stores.replica(rangeId);
+    if (replica?.transferLease(from === 1 ? 2 + ((turn >> 1) % 2) : 1) === true) moveCount++;
+  }
+  load.isOver = true;
+  await time.run(Promise.all(work));
+  expect(errors).toEqual([]);
+  expect(moveCount).toBeGreaterThan(20);
+});
