@@ -3,7 +3,7 @@ import { compareTimestamps } from "#base/hlc.ts";
 import type { RangeId } from "#base/ids.ts";
 import type { RangeLocation } from "#cluster/range-locations.ts";
 import type { ClosedPlace } from "#range/closed-place.ts";
-import type { GetRequest, ScanRequest } from "#range/range-requests.ts";
+import { hasTask, type GetRequest, type ScanRequest } from "#range/range-requests.ts";
 import type { SnapshotAnswer } from "#range/range-responses.ts";
 import type { BeginOptions } from "./api.ts";
 import type { TransactionNode } from "./commit-plan.ts";
@@ -154,9 +154,4 @@ export class ClosedRanges {
     const { position } = answer;
     if (position !== undefined) range.place = { timestamp, position };
   }
-}
-
-/** Such a scan is meant for the leaseholder, which has the columns of its rows at hand. */
-function hasTask(request: GetRequest | ScanRequest): boolean {
-  return request.kind === "scan" && request.task !== undefined;
 }

@@ -193,7 +193,7 @@ export class RangeCalls {
     const { clock, rangeId, request, follower } = decodeRequest(payload);
     // To read thousands of writes took a while, and so will to look at them.
     if (payload.length > longPayloadBytes) await runtime.clock.yield();
-    stores.replica(rangeId)?.origins.noteFrom(from);
+    stores.replica(rangeId)?.origins.noteFrom(from, request);
     const response: RangeResponse = hlc.receive(clock)
       ? await (tasks.serve(rangeId, request, call) ?? stores.execute(rangeId, request, call))
       : { kind: "busy", reason: "clock" };

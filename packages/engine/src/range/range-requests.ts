@@ -473,3 +473,8 @@ export interface UnlockRequest {
 
 /** How far ahead of the clock a promise may reach, at most. */
 export const promiseMsMax = 400;
+
+/** Such a scan comes from another node, and is meant for the leaseholder, which has the columns of its rows at hand. */
+export function hasTask(request: RangeRequest): boolean {
+  return request.kind === "scan" && request.task !== undefined;
+}

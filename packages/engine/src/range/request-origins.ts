@@ -1,5 +1,5 @@
 import type { NodeId } from "#base/ids.ts";
-import type { RangeRequest } from "./range-requests.ts";
+import { hasTask, type RangeRequest } from "./range-requests.ts";
 
 /** A node has nearly all requests from this share on. */
 const mainShare = 0.9;
@@ -16,13 +16,16 @@ export class RequestOrigins {
   areOwn = false;
 
   note(request: RangeRequest): void {
+    if (hasTask(request)) return;
     this.#all++;
     if (request.kind === "commit") this.#writes += (request.paged ?? request.writes).length;
     else if (request.kind === "prewrite") this.#writes += request.writes.length;
   }
 
   /** The request was noted, or is about to be. */
-  noteFrom(node: NodeId): void {
+  noteFrom(node: NodeId, request: RangeRequest): void {
+    // The replica sees a read for each block of a task, and would take all but one for those of its own clients.
+    if (hasTask(request)) this.#all++;
     this.#ofOthers.set(node, (this.#ofOthers.get(node) ?? 0) + 1);
   }
 

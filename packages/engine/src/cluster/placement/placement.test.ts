@@ -463,6 +463,29 @@ test("a lease follows a few large writes a second, unless others use its range",
   expect(cluster.leaseholder(2)).toBe(loader);
 });
 
+test("the blocks of a task do not pass for requests of the leaseholder's own clients", async () => {
+  const cluster = new SimCluster(4713);
+  await cluster.bootstrap(3);
+  const { time } = cluster;
+  await time.run(operations(cluster, 1).splits.splitAt(key));
+  await time.runFor(30_000);
+  const holder = cluster.leaseholder(2) ?? 0;
+  const loader = (holder % 3) + 1;
+  const rows = { start: key, end: Uint8Array.of(...key, 0xff) };
+  for (let batch = 0; batch < 10; batch++) {
+    const transaction = cluster.kv(loader).begin();
+    for (let row = 0; row < 3_000; row++)
+      transaction.put(Uint8Array.of(...key, row >> 8, row), key);
+    await time.run(transaction.commit());
+    const reader = cluster.kv(loader).begin({ readOnly: true });
+    await time.run(reader.get(key));
+    await time.run(reader.scan(rows, { rowsMax: 100, task: () => new Uint8Array() }));
+    await time.runFor(400);
+  }
+  expect(cluster.node(holder).running.runtime.metrics.value("scan_task_rows")).toBeGreaterThan(0);
+  expect(cluster.leaseholder(2)).toBe(loader);
+});
+
 /** Leases went to and fro: away, because the node had more than others, and back to its clients. */
 test("leases that one node's clients use stay there, however many they are", async () => {
   const cluster = new SimCluster(4713);
