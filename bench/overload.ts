@@ -1,7 +1,7 @@
 import { parseArgs } from "node:util";
 import pg from "pg";
 import { runLoad, type Seen, type Statement } from "./load.ts";
-import { residentMb } from "./observe.ts";
+import { residentMb, sleep } from "./observe.ts";
 import { grouped, median, percentile, table } from "./statistics.ts";
 import { serveFrom, startHoloFusion, type HoloCluster } from "./targets.ts";
 
@@ -63,6 +63,9 @@ const admittedWaitMs = 3;
 /** By what twice as many clients must get more done, or there were enough. */
 const gainMin = 1.2;
 
+/** Other nodes hear of a changed knob with a heartbeat. */
+const knobSpreadMs = 1_500;
+
 /** Of five seconds each. */
 const warmUpRoundsMax = 24;
 
@@ -112,12 +115,13 @@ class Bench {
 
   /** Every node serves a third of the table: else one of them is saturated, and not the cluster. */
   async #spread(rows: number): Promise<void> {
+    // Otherwise the nodes even out their leases between the splits. From here on, a lease that moves by itself was lost.
+    await this.set({ placement_frozen: "true" });
+    await sleep(knobSpreadMs);
     for (const node of [1, 2, 3]) {
       const firstKey = 1 + Math.floor((rows / 3) * (node - 1));
       await serveFrom(this.#cluster, { table: "overload", firstKey, node });
     }
-    // From here on a lease that moves is one that was lost.
-    await this.set({ placement_frozen: "true" });
   }
 
   /**
