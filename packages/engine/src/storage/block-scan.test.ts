@@ -13,7 +13,8 @@ import type { BlockResult } from "./block-scan.ts";
 import { MemoryStore, MemoryTables } from "./memory-store.ts";
 import { PackedReader } from "./packed-reader.ts";
 import type { StoreOptions } from "./store-options.ts";
-import { Store, type RangeStatistics } from "./store.ts";
+import type { RangeStatistics } from "./range-records.ts";
+import { Store } from "./store.ts";
 import { decodeRunBatch, encodeWriteBatch } from "./write-batch.ts";
 import { WriteRun } from "./write-run.ts";
 

@@ -8,7 +8,7 @@ import type { OverlayBatch, OverlayVersion } from "./overlay.ts";
 import { findReplacements, type ReplacedPack } from "./pack-replacement.ts";
 import { packableCount, PackWriter, type StoredPack } from "./pack.ts";
 import type { PackedBatch, PackedStore } from "./packed-store.ts";
-import type { RangeStatistics } from "./store.ts";
+import type { RangeStatistics } from "./range-records.ts";
 import { runMayBeStored } from "./stored-keys.ts";
 import type { Stretch } from "./stretches.ts";
 import { versionOf, type VersionRun } from "./version-runs.ts";

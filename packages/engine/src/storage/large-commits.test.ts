@@ -166,3 +166,24 @@ test.each([false, true])(
     });
   },
 );
+
+test.each([
+  { commits: "small commits", rows: 4, valueBytes: 1_000, flushesAtMebibytes: 12 },
+  { commits: "commits of many rows", rows: 40, valueBytes: 100, flushesAtMebibytes: 4 },
+  { commits: "commits of one long row", rows: 1, valueBytes: 100_000, flushesAtMebibytes: 4 },
+])(
+  "$commits are flushed at $flushesAtMebibytes MiB",
+  async ({ rows, valueBytes, flushesAtMebibytes }) => {
+    const { store, apply } = await open();
+    const flush = vi.spyOn(store, "flush");
+    const value = Buffer.alloc(valueBytes);
+    for (let number = 1; flush.mock.calls.length === 0; number++) {
+      const writes = Array.from({ length: rows }, (_, row) => ({
+        key: keyOf(number * rows + row),
+        value,
+      }));
+      apply({ batch: { timestamp: at(number), tag: Buffer.alloc(8, number), writes } });
+    }
+    expect(store.unflushedBytes / 2 ** 20).toBeCloseTo(flushesAtMebibytes, 0);
+  },
+);

@@ -38,6 +38,8 @@ export interface IntentChange {
 const versionOverheadBytes = 160;
 /** A batch with no more writes is taken for that of a statement about single rows. */
 const pointWritesMax = 16;
+/** Longer rows share no pages, so they gain nothing by waiting for each other. */
+const pointBatchBytesMax = 16 * 1024;
 
 /**
  * Batches that were applied but not flushed, as an ordered map from each key to its versions, newest first.
@@ -159,7 +161,9 @@ export class OverlayLayer implements RunChanges {
       assert(write !== undefined, "write batch has a hole");
       this.#addOne(shared, write);
     }
-    if (batch.writes.length <= pointWritesMax) this.#pointBytes += this.#bytes - bytesBefore;
+    const bytes = this.#bytes - bytesBefore;
+    const isSmall = batch.writes.length <= pointWritesMax && bytes <= pointBatchBytesMax;
+    if (isSmall) this.#pointBytes += bytes;
   }
 
   /** How many of the writes `addRun` would have to look at one by one, or of the versions between them. */

@@ -1,7 +1,8 @@
 import { keyAfter } from "#base/bytes.ts";
 import type { RangeId, Span } from "#base/ids.ts";
 import type { PackedReader, VisitPacked } from "./packed-reader.ts";
-import type { RangeStatistics, Store } from "./store.ts";
+import type { RangeStatistics } from "./range-records.ts";
+import type { Store } from "./store.ts";
 import { isNewestTombstone, newestValueBytes } from "./version-codec.ts";
 
 /** Rows looked at in one go: a few milliseconds. */

@@ -5,7 +5,7 @@ import { KeyReader, KeyWriter } from "#base/key-encoding.ts";
 import { prefixSpan } from "#base/keys.ts";
 import type { OrderedBatch, OrderedRange, OrderedReader } from "./ordered-store.ts";
 import { SmallRecords } from "./small-records.ts";
-import type { RangeStatistics, RangeStateWrite } from "./store.ts";
+import type { RangeStateWrite } from "./store.ts";
 
 /**
  * How a range's own records lie in the `range` table:
@@ -17,6 +17,16 @@ import type { RangeStatistics, RangeStateWrite } from "./store.ts";
 const appliedByte = 0x61;
 const stateByte = 0x73;
 const formatVersion = 2;
+
+/** Counted over the flushed part of the store: up to ten seconds old while writes go on. */
+export interface RangeStatistics {
+  /** Keys whose newest version is not a tombstone. */
+  readonly liveKeys: number;
+  /** Bytes of those keys and their newest values. */
+  readonly liveBytes: number;
+  /** An estimate after a split: half of the old range's figures. Kept until the range has been counted. */
+  readonly isGuess?: boolean;
+}
 
 /** What the store keeps in memory about one range. */
 export interface RangeRecord {

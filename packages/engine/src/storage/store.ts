@@ -25,7 +25,12 @@ import type { OrderedStore } from "./ordered-store.ts";
 import { OverlayLayer } from "./overlay.ts";
 import type { PackedReader } from "./packed-reader.ts";
 import { PackedStore } from "./packed-store.ts";
-import { newRangeRecord, readRangeRecords, type RangeRecord } from "./range-records.ts";
+import {
+  newRangeRecord,
+  readRangeRecords,
+  type RangeRecord,
+  type RangeStatistics,
+} from "./range-records.ts";
 import { isDiskFull, repeatUntilItFits } from "./room.ts";
 import type { RunOutline } from "./run-outlines.ts";
 import { byIndex } from "./scattered-writes.ts";
@@ -69,16 +74,6 @@ export interface Apply {
   readonly run?: IntentRun | undefined;
   /** Lease, descriptor and the like: changed in the same step and found again together. */
   readonly state?: readonly RangeStateWrite[] | undefined;
-}
-
-/** Counted over the flushed part of the store: up to ten seconds old while writes go on. */
-export interface RangeStatistics {
-  /** Keys whose newest version is not a tombstone. */
-  readonly liveKeys: number;
-  /** Bytes of those keys and their newest values. */
-  readonly liveBytes: number;
-  /** An estimate after a split: half of the old range's figures. Kept until the range has been counted. */
-  readonly isGuess?: boolean;
 }
 
 /**
