@@ -162,3 +162,16 @@ test("a new session has its database's newest settings, and without a majority t
   expect(time.nowMs - beforeMs).toBeLessThan(600);
   expect(await (await connect(2)).run("SHOW lock_timeout")).toContain("\n0\n");
 });
+
+test("an upsert through another node reads the catalog's version together with its key", async () => {
+  const { cluster, connect } = await threeNodes(13);
+  const holder = cluster.leaseholder(1) ?? 0;
+  const client = await connect((holder % 3) + 1);
+  await client.run("CREATE TABLE t (id int PRIMARY KEY, n int)");
+  const upsert = "INSERT INTO t VALUES (1, 0) ON CONFLICT (id) DO UPDATE SET n = t.n + 1";
+  await client.run(upsert);
+  const reads = () => cluster.node(holder).running.runtime.metrics.value("range_reads");
+  const before = reads();
+  expect(await client.run(upsert)).toBe("INSERT 0 1");
+  expect(reads() - before).toBe(1);
+});
