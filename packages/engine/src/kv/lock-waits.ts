@@ -1,6 +1,7 @@
 import { ByteReader } from "#base/byte-reader.ts";
 import { ByteWriter } from "#base/byte-writer.ts";
 import { compareBytes, equalBytes, hex } from "#base/bytes.ts";
+import { ChurnMap } from "#base/churn-map.ts";
 import { isSqlError, SqlError } from "#base/errors.ts";
 import { compareTimestamps, type Timestamp } from "#base/hlc.ts";
 import type { NodeId } from "#base/ids.ts";
@@ -72,7 +73,7 @@ export class LockWaits {
   readonly #calls: Calls;
   readonly #self: NodeId;
   /** By the names of their tags. */
-  readonly #transactions = new Map<string, LockingTransaction>();
+  readonly #transactions = new ChurnMap<string, LockingTransaction>();
   #lastWait = 0;
   #deadlocks = 0;
 

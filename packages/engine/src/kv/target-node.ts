@@ -1,3 +1,4 @@
+import { ChurnMap } from "#base/churn-map.ts";
 import type { NodeId } from "#base/ids.ts";
 import type { KnobValues } from "#base/knobs.ts";
 import { BreakerRecord } from "#range/breaker-record.ts";
@@ -48,9 +49,10 @@ const probeJitterMs = 100;
 /** A request on its way to the target. */
 export interface PendingRequest {
   readonly sentAtMs: number;
-  /** Ends the request without an answer. Absent for writes, because only an answer tells their outcome. */
-  readonly giveUp: (() => void) | undefined;
 }
+
+/** Ends a request without an answer. Absent for writes, because only an answer tells their outcome. */
+type GiveUp = (() => void) | undefined;
 
 /** Counters since the node started. */
 export interface TargetFigures {
@@ -84,7 +86,7 @@ export class TargetNode {
   readonly #watch: () => void;
   readonly #breaker: Breaker;
   /** In the order in which they were sent. */
-  readonly #flights = new Set<PendingRequest>();
+  readonly #flights = new ChurnMap<PendingRequest, GiveUp>();
   #answeredAtMs = -Infinity;
 
   /** Calls `watch` when the target needs regular checks. */
@@ -150,9 +152,9 @@ export class TargetNode {
     return false;
   }
 
-  begin(giveUp: (() => void) | undefined): PendingRequest {
-    const flight = { sentAtMs: this.#nowMs, giveUp };
-    this.#flights.add(flight);
+  begin(giveUp: GiveUp): PendingRequest {
+    const flight = { sentAtMs: this.#nowMs };
+    this.#flights.set(flight, giveUp);
     this.#watch();
     return flight;
   }
@@ -243,7 +245,7 @@ export class TargetNode {
   /** Reads can be sent elsewhere; writes must wait for their outcome. */
   #giveUpReads(): void {
     this.budget.turnAway();
-    for (const { giveUp } of [...this.#flights]) giveUp?.();
+    for (const giveUp of [...this.#flights.values()]) giveUp?.();
   }
 
   #silentMs(nowMs: number): number {

@@ -1,4 +1,5 @@
 import { keyOf, keyString } from "#base/bytes.ts";
+import type { ChurnMap } from "#base/churn-map.ts";
 import type { Span } from "#base/ids.ts";
 import { lowerBound } from "#base/ordered-map.ts";
 import type { LockedKey } from "./locked-key.ts";
@@ -23,7 +24,7 @@ export interface FirstNames {
  * be among the first. What changes between its steps may be missed.
  */
 export function* firstNames(
-  keys: ReadonlyMap<string, LockedKey>,
+  keys: ChurnMap<string, LockedKey>,
   spans: readonly Span[],
   countMax: number,
 ): Generator<undefined, FirstNames, undefined> {
@@ -55,7 +56,7 @@ export function* firstNames(
 
 /** Those of the named keys that have locks now. */
 export function listedKeys(
-  keys: ReadonlyMap<string, LockedKey>,
+  keys: ChurnMap<string, LockedKey>,
   names: readonly string[],
 ): readonly ListedKey[] {
   const listed: ListedKey[] = [];

@@ -1,5 +1,6 @@
 import { assert } from "#base/assert.ts";
 import { compareBytes, keyOf, keyString } from "#base/bytes.ts";
+import { ChurnMap } from "#base/churn-map.ts";
 import type { Timestamp } from "#base/hlc.ts";
 import type { Span } from "#base/ids.ts";
 import { keyMin, tableIdOf, wholeSpan } from "#base/keys.ts";
@@ -66,9 +67,9 @@ export interface ListedLocks {
  */
 export class LockTable {
   /** By the key's bytes as a latin1 string. */
-  #keys = new Map<string, LockedKey>();
+  #keys = new ChurnMap<string, LockedKey>();
   /** By the name of their transaction. None is empty. */
-  readonly #owned = new Map<string, OwnedKeys>();
+  readonly #owned = new ChurnMap<string, OwnedKeys>();
   /** Names of keys with a table lock, or with transactions that waited for one. */
   readonly #tableKeys = new Set<string>();
   /** By the name of the key. */
@@ -364,7 +365,7 @@ export class LockTable {
 
   /** Drops the keys that have no owner any more. Returns the transaction's keys in the span that stay, since others hold them too or wait for them. */
   #keepOthers(by: string, span: Span): readonly string[] {
-    const kept = new Map<string, LockedKey>();
+    const kept = new ChurnMap<string, LockedKey>();
     for (const owned of this.#owned.values()) {
       for (const name of owned.names) {
         const entry = this.#keys.get(name);

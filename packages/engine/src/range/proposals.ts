@@ -1,3 +1,4 @@
+import { ChurnMap } from "#base/churn-map.ts";
 import type { WriteBatch } from "#storage/write-batch.ts";
 
 /**
@@ -16,8 +17,8 @@ interface Proposal {
 
 /** Entries that this replica proposed as a leader and has not applied yet, by index. */
 export class Proposals {
-  /** Undefined while there is none. Most replicas never propose, and a map that has grown old makes its entries old, too. */
-  #byIndex: Map<number, Proposal> | undefined;
+  /** Undefined while there is none. Most replicas never propose. */
+  #byIndex: ChurnMap<number, Proposal> | undefined;
   #appliedTerm = 0;
 
   get count(): number {
@@ -31,7 +32,7 @@ export class Proposals {
     // The new entry has overwritten one of an earlier term at this index.
     this.#settle(place.index, "rejected");
     return new Promise((resolve) => {
-      this.#byIndex ??= new Map();
+      this.#byIndex ??= new ChurnMap();
       this.#byIndex.set(place.index, { term: place.term, batch, resolve });
     });
   }

@@ -1,4 +1,5 @@
 import { keyString } from "#base/bytes.ts";
+import type { ChurnMap } from "#base/churn-map.ts";
 import { tableIdOf, tableSpan } from "#base/keys.ts";
 import { withinAny } from "./listed-keys.ts";
 import { isTableLock, type LockOwner } from "./lock-owner.ts";
@@ -26,8 +27,8 @@ export interface Grace {
 
 /** What a grace needs of a LockTable. */
 export interface GracedLocks {
-  readonly entries: ReadonlyMap<string, LockedKey>;
-  readonly owned: ReadonlyMap<string, OwnedKeys>;
+  readonly entries: ChurnMap<string, LockedKey>;
+  readonly owned: ChurnMap<string, OwnedKeys>;
   readonly tableKeys: ReadonlySet<string>;
   /** Locks the key, and returns its state for changing. Undefined if that would need a wait. */
   take(place: LockPlace): LockedKey | undefined;

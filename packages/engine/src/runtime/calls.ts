@@ -1,5 +1,6 @@
 import { InvariantViolation } from "#base/assert.ts";
 import { MalformedBytes } from "#base/byte-reader.ts";
+import { ChurnMap } from "#base/churn-map.ts";
 import { SqlError, isSqlError } from "#base/errors.ts";
 import { joined, piecesLength, type Pieces } from "#base/pieces.ts";
 import { onAbort, QuickSignal } from "#base/quick-signal.ts";
@@ -125,7 +126,7 @@ export class Calls {
   readonly #limits: CallLimits;
   readonly #session: number;
   readonly #handlers = new Map<string, CallHandler>();
-  readonly #waiting = new Map<number, Waiting>();
+  readonly #waiting = new ChurnMap<number, Waiting>();
   readonly #waitingCounts = new Map<number, number>();
   /** The latest lives of each peer, newest last; a frame of an older one may still be on its way. */
   readonly #callers = new Map<number, Caller[]>();
@@ -203,13 +204,9 @@ export class Calls {
   }
 
   #watch(signal: AbortSignal, number: number): Cancel {
-    const onAbort = () => {
+    return onAbort(signal, () => {
       this.#abandon(number, toError(signal.reason));
-    };
-    signal.addEventListener("abort", onAbort, { once: true });
-    return () => {
-      signal.removeEventListener("abort", onAbort);
-    };
+    });
   }
 
   /** Fails what waits, aborts what runs, and answers nothing more. */
@@ -395,7 +392,7 @@ const numbersKept = 65_536;
 /** Calls that one life of one peer has running here. */
 class Caller {
   readonly session: number;
-  readonly #running = new Map<number, Running>();
+  readonly #running = new ChurnMap<number, Running>();
   /** Two generations of numbers seen; what is older than both is taken for a repetition. */
   #seen = new Set<number>();
   #seenBefore = new Set<number>();

@@ -1,5 +1,7 @@
+import { ChurnMap } from "#base/churn-map.ts";
 import { SqlError } from "#base/errors.ts";
 import type { KnobValues } from "#base/knobs.ts";
+import { onAbort } from "#base/quick-signal.ts";
 import type { Cancel, Clock, Counter, Metrics } from "#runtime/ports.ts";
 import {
   admissionClasses,
@@ -110,7 +112,7 @@ export class Admission {
     transaction: new ClassCounts(),
     background: new ClassCounts(),
   };
-  readonly #wakers = new Map<Waiting, () => void>();
+  readonly #wakers = new ChurnMap<Waiting, () => void>();
   readonly #rejects: Counter;
   readonly #retryPause = new RetryPause();
   readonly #throttle = new BackgroundThrottle();
@@ -174,13 +176,13 @@ export class Admission {
       const settle = (): void => {
         this.#wakers.delete(waiting);
         stopTimer();
-        signal.removeEventListener("abort", onAbort);
+        forgetSignal();
       };
-      const onAbort = (): void => {
+      const forgetSignal = onAbort(signal, () => {
         this.#queues.giveUp(waiting);
         settle();
         reject(signal.reason as Error);
-      };
+      });
       const stopTimer =
         knobs.admissionWaitMsMax === 0
           ? () => {}
@@ -190,7 +192,6 @@ export class Admission {
               const againMs = this.#queues.predictedWaitMs(of, clock.monotonicMs());
               this.#refuse(of, "queue_timeout", againMs).catch(reject);
             });
-      signal.addEventListener("abort", onAbort);
       this.#wakers.set(waiting, () => {
         settle();
         const waitedMs = clock.monotonicMs() - waiting.sinceMs;
