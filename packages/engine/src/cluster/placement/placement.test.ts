@@ -439,7 +439,8 @@ test("a lease follows the clients that use its range, and stays while two nodes 
   expect(cluster.leaseholder(rangeId)).toBe(third);
 });
 
-test("a lease follows a few large writes a second, unless others use its range", async () => {
+/** The range from `key` on, a node without its lease, and that node's large writes. */
+async function loadFromElsewhere() {
   const cluster = new SimCluster(4713);
   await cluster.bootstrap(3);
   const { time } = cluster;
@@ -447,41 +448,35 @@ test("a lease follows a few large writes a second, unless others use its range",
   await time.runFor(30_000);
   const holder = cluster.leaseholder(2) ?? 0;
   const loader = (holder % 3) + 1;
-  const load = async (reader?: NodeId) => {
+  const load = async (afterBatch?: () => Promise<unknown>) => {
     for (let batch = 0; batch < 10; batch++) {
       const transaction = cluster.kv(loader).begin();
       for (let row = 0; row < 3_000; row++)
         transaction.put(Uint8Array.of(...key, row >> 8, row), key);
       await time.run(transaction.commit());
-      if (reader !== undefined) await read(cluster, reader);
+      await afterBatch?.();
       await time.runFor(400);
     }
   };
-  await load(holder);
+  return { cluster, holder, loader, load };
+}
+
+test("a lease follows a few large writes a second, unless others use its range", async () => {
+  const { cluster, holder, loader, load } = await loadFromElsewhere();
+  await load(() => read(cluster, holder));
   expect(cluster.leaseholder(2)).toBe(holder);
   await load();
   expect(cluster.leaseholder(2)).toBe(loader);
 });
 
 test("the blocks of a task do not pass for requests of the leaseholder's own clients", async () => {
-  const cluster = new SimCluster(4713);
-  await cluster.bootstrap(3);
-  const { time } = cluster;
-  await time.run(operations(cluster, 1).splits.splitAt(key));
-  await time.runFor(30_000);
-  const holder = cluster.leaseholder(2) ?? 0;
-  const loader = (holder % 3) + 1;
+  const { cluster, holder, loader, load } = await loadFromElsewhere();
   const rows = { start: key, end: Uint8Array.of(...key, 0xff) };
-  for (let batch = 0; batch < 10; batch++) {
-    const transaction = cluster.kv(loader).begin();
-    for (let row = 0; row < 3_000; row++)
-      transaction.put(Uint8Array.of(...key, row >> 8, row), key);
-    await time.run(transaction.commit());
+  await load(async () => {
     const reader = cluster.kv(loader).begin({ readOnly: true });
-    await time.run(reader.get(key));
-    await time.run(reader.scan(rows, { rowsMax: 100, task: () => new Uint8Array() }));
-    await time.runFor(400);
-  }
+    await cluster.time.run(reader.get(key));
+    await cluster.time.run(reader.scan(rows, { rowsMax: 100, task: () => new Uint8Array() }));
+  });
   expect(cluster.node(holder).running.runtime.metrics.value("scan_task_rows")).toBeGreaterThan(0);
   expect(cluster.leaseholder(2)).toBe(loader);
 });
