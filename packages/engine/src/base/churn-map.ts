@@ -9,7 +9,7 @@ const renewedSizeMax = 1_024;
  * Once one of them is in the old generation, no minor collection frees any that follow, nor what their entries can reach. This one
  * ends that chain, by copying its entries into a new `Map` now and then.
  *
- * An iteration may delete. It misses what changes after a `set`.
+ * An iteration may delete. It may miss what changes after a `set`.
  */
 export class ChurnMap<Key, Value> {
   #entries = new Map<Key, Value>();
