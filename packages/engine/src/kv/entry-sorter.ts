@@ -154,9 +154,8 @@ export class EntrySorter {
   /** The entries' places in the order of their keys: by the digits of their prefixes, and then those with the same. It is stable. */
   *sort(): SortSteps<Uint32Array> {
     const { count } = this;
-    const places = this.#places.slice(0, count);
-    if (this.#ascendingCount === count) return places;
-    return yield* this.#sortBehind(places, this.#common?.length ?? 0, 1);
+    if (this.#ascendingCount === count) return this.#places.subarray(0, count);
+    return yield* this.#sortBehind(this.#places.slice(0, count), this.#common?.length ?? 0, 1);
   }
 
   /** For entries whose keys have their first `offset` bytes in common. It may use up `places`. */

@@ -23,8 +23,9 @@ const gatheredLookMax = 256;
 const bytesPerCommand = 1024 * 1024;
 /** In runs they cost next to nothing, but a replica that got them by a snapshot has them one by one. */
 const intentsPerSpanCommand = 2 * intentsPerCommand;
-/** A writer waits for a round of consensus after each command. */
+/** A writer waits for the rounds of consensus, so its commands are larger, and several share a round. */
 const intentsPerAwaitedCommand = 8 * intentsPerCommand;
+const awaitedRound = { commandsMax: 8, bytesMax: 2 * bytesPerCommand };
 /** Of the single intents in the span of a command for runs. */
 const singlesAlong = { countMax: 256, bytesMax: 256 * 1024 };
 /** How long one request resolves intents. The caller asks again for the rest, at its own pace. */
@@ -39,7 +40,7 @@ interface Resolving extends Pick<ResolveRequest, "transactionId" | "outcome" | "
   readonly signal: Cancellation | undefined;
 }
 
-/** What came of one command, and what is left of its span. */
+/** What came of one round of commands, and what is left of its span. */
 interface Step {
   readonly failure: RangeResponse | undefined;
   readonly rest: Span | undefined;
@@ -49,6 +50,7 @@ interface FoundRuns {
   readonly end: Uint8Array;
   /** Of the transaction's own intents. */
   readonly count: number;
+  readonly bytes: number;
   readonly label: string;
 }
 
@@ -167,7 +169,11 @@ export class ServingResolves {
     }
     const [single, further] = store.singleIntentsIn(left, 2);
     const runs = this.#findRuns(left, resolving, single?.key);
-    if (runs !== undefined && runs.count > 0) return this.#resolveRuns(resolving, left, runs);
+    if (runs !== undefined && runs.count > 0) {
+      const takesMore = resolving.isAwaited === true && single === undefined;
+      const round = takesMore ? this.#roundFrom(runs, left, resolving) : [runs];
+      return this.#resolveRuns(resolving, left, round);
+    }
     if (runs !== undefined) {
       await runtime.clock.yield();
       return { failure: undefined, rest: behind(runs.end, left) };
@@ -201,8 +207,8 @@ export class ServingResolves {
       const wereOwn = found === undefined ? isOwn : found.count > 0;
       if (isOwn !== wereOwn) break;
       const count = isOwn ? (found?.count ?? 0) + writes.count : 0;
-      found = { end, label: transaction.label, count };
       bytes += writes.bytes;
+      found = { end, label: transaction.label, count, bytes };
       if (count >= countMax || bytes >= bytesPerCommand) break;
     }
     if (found === undefined) return undefined;
@@ -211,6 +217,20 @@ export class ServingResolves {
       ({ key, transaction }) => equalBytes(transaction.id, id) && compareBytes(key, end) < 0,
     );
     return { ...found, count: count + own.length };
+  }
+
+  /** These runs, and those of the transaction right behind them, for a command each. The span has no single intents. */
+  #roundFrom(first: FoundRuns, left: Span, resolving: Resolving): readonly FoundRuns[] {
+    const round = [first];
+    for (let { end, bytes } = first; round.length < awaitedRound.commandsMax;) {
+      const rest = bytes < awaitedRound.bytesMax ? behind(end, left) : undefined;
+      const next = rest && this.#findRuns(rest, resolving, undefined);
+      if (next === undefined || next.count === 0) break;
+      round.push(next);
+      end = next.end;
+      bytes += next.bytes;
+    }
+    return round;
   }
 
   #singlesAlong(left: Span): SinglesAlong {
@@ -223,21 +243,24 @@ export class ServingResolves {
     return { intents, bound: first?.key };
   }
 
-  async #resolveRuns(resolving: Resolving, left: Span, runs: FoundRuns): Promise<Step> {
+  async #resolveRuns(resolving: Resolving, left: Span, round: readonly FoundRuns[]): Promise<Step> {
     const range = this.#range;
     const { transactionId, outcome, refuse, signal } = resolving;
-    const span = { start: left.start, end: runs.end };
-    const command = { kind: "resolveSpan", transactionId, outcome, span } as const;
-    const keys = { writeSpans: [span] };
-    const answer = await underLatch(range, { keys, refuse, signal }, async () => {
-      this.#noteWritten(resolving, runs);
-      const failure = await range.propose((place) =>
-        writeTransactionCommand({ ...command, ...place }),
-      );
-      return failure ?? resolved;
+    let { start } = left;
+    const answers = round.map(async (runs) => {
+      const span = { start, end: runs.end };
+      start = runs.end;
+      const command = { kind: "resolveSpan", transactionId, outcome, span } as const;
+      return underLatch(range, { keys: { writeSpans: [span] }, refuse, signal }, async () => {
+        this.#noteWritten(resolving, runs);
+        const failure = await range.propose((place) =>
+          writeTransactionCommand({ ...command, ...place }),
+        );
+        return failure ?? resolved;
+      });
     });
-    const rest = behind(runs.end, left);
-    return { failure: answer.kind === "resolved" ? undefined : answer, rest };
+    const failure = (await Promise.all(answers)).find(({ kind }) => kind !== "resolved");
+    return { failure, rest: behind(start, left) };
   }
 
   async #resolveKeys(resolving: Resolving, left: Span): Promise<Step> {
@@ -336,7 +359,7 @@ export class ServingResolves {
 
   #noteWritten(
     { transactionId, outcome }: Resolving,
-    { count, label }: Omit<FoundRuns, "end">,
+    { count, label }: Pick<FoundRuns, "count" | "label">,
   ): void {
     if (outcome.kind === "aborted") return;
     const range = this.#range;

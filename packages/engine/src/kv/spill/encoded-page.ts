@@ -1,6 +1,6 @@
 import { assert } from "#base/assert.ts";
 import { ByteReader } from "#base/byte-reader.ts";
-import { ByteWriter } from "#base/byte-writer.ts";
+import type { ByteWriter } from "#base/byte-writer.ts";
 import { compareTimestamps, type Timestamp } from "#base/hlc.ts";
 import { readOptionalTimestamp, writeOptionalTimestamp } from "#kv/codec-parts.ts";
 import type { EntryPlace } from "#kv/fill-builder.ts";
@@ -119,8 +119,9 @@ export class PageBuilder {
   readonly #stretches: Stretch[] = [];
   #count = 0;
 
-  constructor(countMax: number, bytesMax: number) {
-    this.#writer = new ByteWriter(Math.min(bytesMax, 32 * countMax));
+  /** The page gets a copy of just its bytes, so the writer can serve the next one. */
+  constructor(writer: ByteWriter, countMax: number, bytesMax: number) {
+    this.#writer = writer.reset();
     this.#bytesMax = bytesMax;
     this.#absences = new Uint8Array(countMax);
   }
@@ -159,7 +160,7 @@ export class PageBuilder {
   /** It has got some. */
   finish(): EncodedPage {
     const absences = this.#absences.subarray(0, this.#count);
-    return new EncodedPage(EncodedWrites.read(this.#writer.view(), absences), this.#stretches);
+    return new EncodedPage(EncodedWrites.read(this.#writer.finish(), absences), this.#stretches);
   }
 
   #added(count: number, since: Timestamp | undefined): void {

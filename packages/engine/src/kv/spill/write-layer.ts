@@ -1,3 +1,4 @@
+import { ByteWriter } from "#base/byte-writer.ts";
 import { compareBytes } from "#base/bytes.ts";
 import type { Span } from "#base/ids.ts";
 import { clip, spansOverlap } from "#base/spans.ts";
@@ -118,6 +119,7 @@ export class MergedWrites {
   /** The next write of each layer. The one to come first is the last, and of equal keys that of the lowest layer. */
   readonly #heads: Head[] = [];
   readonly #direction: 1 | -1;
+  #pageWriter: ByteWriter | undefined;
 
   /** The oldest layer is the first. */
   constructor(layers: readonly Pages[], span: Span, reverse = false) {
@@ -159,7 +161,8 @@ export class MergedWrites {
 
   /** The same in bytes, for a walk forwards that is not done. */
   page(countMax: number, bytesMax: number): EncodedPage {
-    const builder = new PageBuilder(countMax, bytesMax);
+    this.#pageWriter ??= new ByteWriter(Math.min(bytesMax, 32 * countMax));
+    const builder = new PageBuilder(this.#pageWriter, countMax, bytesMax);
     const heads = this.#heads;
     let [last, inRow] = [heads.at(-1), 0];
     for (let head = last; head !== undefined && builder.room > 0; head = heads.at(-1)) {
