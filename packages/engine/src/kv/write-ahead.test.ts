@@ -293,6 +293,28 @@ describe("what is written ahead", () => {
     await time.run(scans);
   });
 
+  test("is resolved in few rounds where a writer waits for all of it", async () => {
+    const cluster = await twoRanges(74);
+    const { time } = cluster;
+    const load = cluster.kv(3).begin();
+    for (let at = 10_000; at < 80_000; at++) load.put(key(`q${at}`), Buffer.from("loaded"));
+    expect(await time.run(load.writeAhead(all))).toEqual(laid);
+    const roundMs = 50;
+    for (const { disk } of cluster.upNodes) disk.syncMsMin = disk.syncMsMax = roundMs;
+    await time.run(load.commit());
+    const change = cluster.kv(3).begin();
+    for (let at = 10_000; at < 80_000; at += 5) change.put(key(`q${at}`), Buffer.from("changed"));
+    const startedAtMs = time.nowMs;
+    expect((await time.run(change.commit())).kind).toBe("committed");
+    // One round for each command would make twelve.
+    expect((time.nowMs - startedAtMs) / roundMs).toBeLessThan(8);
+    const names = ["q10000", "q10001", "q45001", "q79995", "q79999"];
+    const values = await time.run(cluster.kv(1).begin().getMany(names.map(key)));
+    expect(values.map(text)).toEqual(["changed", "loaded", "loaded", "changed", "loaded"]);
+    await time.runFor(60_000);
+    expect(intents(cluster)).toBe(0);
+  });
+
   test("is resolved by the run where a writer meets one of its keys", async () => {
     const cluster = await twoRanges(73);
     const { time } = cluster;
