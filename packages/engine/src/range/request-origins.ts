@@ -1,4 +1,5 @@
 import type { NodeId } from "#base/ids.ts";
+import { isSystemKey } from "#base/keys.ts";
 import { hasTask, type RangeRequest } from "./range-requests.ts";
 
 /** A node has nearly all requests from this share on. */
@@ -16,7 +17,7 @@ export class RequestOrigins {
   areOwn = false;
 
   note(request: RangeRequest): void {
-    if (hasTask(request)) return;
+    if (hasTask(request) || isPoll(request)) return;
     this.#all++;
     if (request.kind === "commit") this.#writes += (request.paged ?? request.writes).length;
     else if (request.kind === "prewrite") this.#writes += request.writes.length;
@@ -24,6 +25,7 @@ export class RequestOrigins {
 
   /** The request was noted, or is about to be. */
   noteFrom(node: NodeId, request: RangeRequest): void {
+    if (isPoll(request)) return;
     // The replica sees a read for each block of a task, and would take all but one for those of its own clients.
     if (hasTask(request)) this.#all++;
     this.#ofOthers.set(node, (this.#ofOthers.get(node) ?? 0) + 1);
@@ -50,4 +52,9 @@ export class RequestOrigins {
     this.areOwn = own >= all * mainShare;
     return { count, main: this.areOwn ? self : main };
   }
+}
+
+/** Each node reads the lists of nodes, settings and jobs a few times a second, whether or not it has clients. */
+function isPoll(request: RangeRequest): boolean {
+  return request.kind === "scan" && isSystemKey(request.span.start);
 }
