@@ -4,7 +4,7 @@ import { isBefore } from "#base/hlc.ts";
 import type { Piece } from "./block-columns.ts";
 import { BlockKeys } from "./block-keys.ts";
 import { halvesOf, isAbove, type TimestampHalves } from "./deleted-runs.ts";
-import { addWritten, type KeptBlock, type KeptColumn } from "./kept-blocks.ts";
+import { addWritten, hasKeysIn, type KeptBlock, type KeptColumn } from "./kept-blocks.ts";
 import type { ScanResult, ScanSnapshot, StoreReader } from "./store-reader.ts";
 
 const patchedBytesMax = 256 * 1024;
@@ -30,6 +30,10 @@ export function readChanges(
   block: KeptBlock,
   { timestamp, uncertaintyLimit }: ScanSnapshot,
 ): Changes | Pick<ScanResult, "uncertain"> | undefined {
+  const { start, end } = block;
+  if (block.changed.size === 0 && !reader.layers.some((layer) => hasKeysIn(layer, start, end))) {
+    return { rows: [], left: block.changed, newest: block.newest };
+  }
   const unflushed = new Set<string>();
   if (!reader.layers.every((layer) => addWritten(unflushed, block, layer))) return undefined;
   const names = [...block.changed]

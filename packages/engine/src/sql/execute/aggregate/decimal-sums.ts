@@ -55,13 +55,22 @@ export class DecimalSums implements GroupStates {
   }
 
   addNumbers(numbers: NumberRows): void {
-    const { rows, count, groupOf, values, scale, shownScales } = numbers;
+    const { rows, count, groupOf, values, scale, shownScales, few } = numbers;
     if (this.#counts.length === 1 && shownScales === undefined)
       return this.#addToOnlyGroup(numbers);
+    const sums = shownScales === undefined ? few?.exactSums(values, exactMax) : undefined;
+    if (few !== undefined && sums !== undefined) return this.#addSums(sums, few.sizes, scale);
     for (let at = 0; at < count; at++) {
       const row = rows[at] ?? 0;
       const shownScale = shownScales === undefined ? scale : (shownScales[row] ?? 0);
       this.#addDecimal(groupOf[row] ?? 0, values[row] ?? 0, scale, shownScale);
+    }
+  }
+
+  #addSums(sums: Float64Array, sizes: Int32Array, scale: number): void {
+    for (let group = 0; group < sums.length; group++) {
+      const size = sizes[group] ?? 0;
+      if (size > 0) this.#addDecimal(group, sums[group] ?? 0, scale, scale, size);
     }
   }
 

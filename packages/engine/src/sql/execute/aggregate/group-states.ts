@@ -10,6 +10,7 @@ import { numericFromBigint, type Numeric } from "#sql/types/numeric.ts";
 import { inStepsIfLong } from "#sql/execute/pacer.ts";
 import type { StatementRun } from "#sql/execute/statement-run.ts";
 import { DecimalSums } from "./decimal-sums.ts";
+import type { FewGroups } from "./few-groups.ts";
 
 /** The first `count` of `rows` are places in the other two. */
 export interface NumberRows {
@@ -21,6 +22,8 @@ export interface NumberRows {
   readonly scale: number;
   /** As a DecimalColumn has them. */
   readonly shownScales?: Uint8Array | undefined;
+  /** The same rows, where they fall into few groups. */
+  readonly few: FewGroups | undefined;
 }
 
 /**
@@ -124,8 +127,9 @@ class Counts implements GroupStates {
     this.#counts[group] = (this.#counts[group] ?? 0) + 1;
   }
 
-  addNumbers({ rows, count, groupOf }: NumberRows): void {
+  addNumbers({ rows, count, groupOf, few }: NumberRows): void {
     const counts = this.#counts;
+    if (few !== undefined) return addCounts(counts, few.sizes);
     if (counts.length === 1) {
       counts[0] = (counts[0] ?? 0) + count;
       return;
@@ -146,6 +150,12 @@ class Counts implements GroupStates {
 
   result(group: number): Datum {
     return BigInt(this.#counts[group] ?? 0);
+  }
+}
+
+function addCounts(counts: number[], sizes: Int32Array): void {
+  for (let group = 0; group < sizes.length; group++) {
+    counts[group] = (counts[group] ?? 0) + (sizes[group] ?? 0);
   }
 }
 
@@ -187,6 +197,10 @@ class IntegerSums implements GroupStates {
 
   #addNumber(group: number, value: number): void {
     this.#counts[group] = (this.#counts[group] ?? 0) + 1;
+    this.#addSmall(group, value);
+  }
+
+  #addSmall(group: number, value: number): void {
     const sum = (this.#small[group] ?? 0) + value;
     const isExact = sum <= exactMax && sum >= -exactMax;
     if (!isExact) this.#addLarge(group, BigInt(sum));
@@ -195,7 +209,12 @@ class IntegerSums implements GroupStates {
 
   addNumbers(numbers: NumberRows): void {
     if (this.#counts.length === 1) return this.#addToOnlyGroup(numbers);
-    const { rows, count, groupOf, values } = numbers;
+    const { rows, count, groupOf, values, few } = numbers;
+    const sums = few?.exactSums(values, exactMax);
+    if (few !== undefined && sums !== undefined) {
+      for (let group = 0; group < sums.length; group++) this.#addSmall(group, sums[group] ?? 0);
+      return addCounts(this.#counts, few.sizes);
+    }
     let at = 0;
     for (; at + 4 <= count; at += 4) {
       const first = groupOf[rows[at] ?? 0] ?? 0;
@@ -274,7 +293,12 @@ class FloatSums implements GroupStates {
 
   addNumbers(numbers: NumberRows): void {
     if (this.#counts.length === 1) return this.#addToOnlyGroup(numbers);
-    const { rows, count, groupOf, values } = numbers;
+    const { rows, count, groupOf, values, few } = numbers;
+    const sums = this.#isReal ? undefined : few?.finiteSums(values, this.#sums);
+    if (few !== undefined && sums !== undefined) {
+      for (let group = 0; group < sums.length; group++) this.#sums[group] = sums[group] ?? 0;
+      return addCounts(this.#counts, few.sizes);
+    }
     let at = 0;
     for (; at + 4 <= count; at += 4) {
       const first = groupOf[rows[at] ?? 0] ?? 0;

@@ -14,6 +14,7 @@ import { batchRowsMax, type Batch, type KeyedBatch } from "#sql/execute/operator
 import { RowTable, type RowKey } from "#sql/execute/row-table.ts";
 import { Partitions } from "#sql/execute/spill/partitions.ts";
 import type { CompiledAggregate } from "./compiled-aggregate.ts";
+import { FewGroups } from "./few-groups.ts";
 import { RunningAggregate } from "./running-aggregate.ts";
 
 /** Of the long values in a batch of results. */
@@ -53,6 +54,7 @@ export class Grouping {
   #groupRows: Row[] | undefined;
   #waiting: Partitions | undefined;
   #cache: KeyCache | undefined;
+  #few: FewGroups | undefined;
 
   constructor(set: GroupingSet, frame: Frame, depth = 0) {
     this.#set = set;
@@ -102,8 +104,10 @@ export class Grouping {
     const places = selection.rows.subarray(0, selection.count);
     const rows = once(() => rowsAt(block, selection, 0, selection.count));
     const groups = once(() => [...places.map((place) => groupOf[place] ?? 0)]);
+    const few = (this.#few ??= new FewGroups());
+    few.begin(selection, groupOf, this.#table.size);
     for (const aggregate of this.#aggregates) {
-      const isDone = await aggregate.addBlock({ block, selection }, groupOf);
+      const isDone = await aggregate.addBlock({ block, selection }, groupOf, few);
       if (!isDone) await aggregate.add(rows(), groups());
       this.#memory.grow(aggregate.takeGrowth());
     }

@@ -14,6 +14,7 @@ import { evaluateOne, type Batch } from "#sql/execute/operator.ts";
 import { rowOrder } from "#sql/execute/row-order.ts";
 import { RowSorter } from "#sql/execute/row-sorter.ts";
 import type { CompiledAggregate } from "./compiled-aggregate.ts";
+import type { FewGroups } from "./few-groups.ts";
 import { newGroupStates, resultOf, type GroupStates } from "./group-states.ts";
 import { rowTicks, ticksOfRow } from "#sql/execute/ticks.ts";
 import { Percentiles } from "./percentiles.ts";
@@ -95,7 +96,11 @@ export class RunningAggregate {
   }
 
   /** Like `add`; `groupOf` goes by place. Returns false, with nothing done, if it needs rows. */
-  async addBlock({ block, selection }: SelectedRows, groupOf: Uint32Array): Promise<boolean> {
+  async addBlock(
+    { block, selection }: SelectedRows,
+    groupOf: Uint32Array,
+    few: FewGroups,
+  ): Promise<boolean> {
     const { call, distinct, percentile } = this.#aggregate;
     if (percentile !== undefined)
       return this.#addPercentiles(percentile, { block, selection }, groupOf);
@@ -105,7 +110,7 @@ export class RunningAggregate {
     const aggregate = call.fn.keepsArguments ? undefined : this.#aggregate.overBlocks();
     if (aggregate === undefined || states === undefined) return false;
     if (distinct === undefined) {
-      this.#column ??= new AggregateColumn(aggregate, states);
+      this.#column ??= new AggregateColumn(aggregate, few, states);
       await this.#column.add(block, selection, groupOf, frame);
       return true;
     }

@@ -6,6 +6,7 @@ import {
   type KeyColumn,
 } from "#sql/execute/long-keys.ts";
 import type { Row } from "#sql/types/datum.ts";
+import { FewGroups } from "#sql/execute/aggregate/few-groups.ts";
 import type { PartialStates } from "#sql/execute/aggregate/group-states.ts";
 import type { Frame } from "#sql/execute/frame.ts";
 import { RowKey, RowTable } from "#sql/execute/row-table.ts";
@@ -22,6 +23,7 @@ export class BlockGrouping {
   readonly #slots: readonly number[];
   readonly #mayBeLong: readonly KeyColumn[];
   readonly #cache: KeyCache;
+  readonly #few = new FewGroups();
   readonly #groupBytes: number;
   /** By the place of a row in its block. */
   #groupOf = new Uint32Array(0);
@@ -41,7 +43,7 @@ export class BlockGrouping {
       ...slots.map((slot): KeyColumn => ({ slot, typeOid: columns.typeOidAt(slot), use: "hash" })),
       ...keyColumnsOfAggregate({ groups: [], aggregates: aggregates.map(({ call }) => call) }),
     ].filter(mayBeLongKey);
-    this.states = aggregates.map((aggregate) => new AggregateColumn(aggregate));
+    this.states = aggregates.map((aggregate) => new AggregateColumn(aggregate, this.#few));
     this.#groupBytes = this.states.reduce((sum, { states }) => sum + states.groupBytes, 0);
   }
 
@@ -62,6 +64,7 @@ export class BlockGrouping {
     if (this.#groupOf.length < block.rowCount) this.#groupOf = new Uint32Array(block.rowCount);
     if (this.#slots.length === 0) this.groupFor([]);
     else this.#findGroups(block, selection);
+    this.#few.begin(selection, this.#groupOf, this.keys.size);
     for (const state of this.states) {
       const bytes = await state.add(block, selection, this.#groupOf, frame);
       this.#newBytes += bytes;

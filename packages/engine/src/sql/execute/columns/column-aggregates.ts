@@ -1,6 +1,7 @@
 import type { Eventual } from "#base/and-then.ts";
 import type { AggregateCall, Expression } from "#sql/bind/expression.ts";
 import type { Datum, Row } from "#sql/types/datum.ts";
+import type { FewGroups } from "#sql/execute/aggregate/few-groups.ts";
 import { newGroupStates, type GroupStates } from "#sql/execute/aggregate/group-states.ts";
 import type { Frame } from "#sql/execute/frame.ts";
 import { rowBytes } from "#sql/execute/memory-account.ts";
@@ -65,12 +66,15 @@ const noValues = new Float64Array(0);
 /** The state of one aggregate in all groups of a run. */
 export class AggregateColumn {
   readonly #aggregate: ColumnAggregate;
+  readonly #few: FewGroups;
   readonly states: GroupStates;
   readonly #own = new Selection();
   #extremes: ExtremeRows | undefined;
 
-  constructor(aggregate: ColumnAggregate, states = newGroupStates(aggregate.call)) {
+  /** The owner of the groups has `few` begin each block. */
+  constructor(aggregate: ColumnAggregate, few: FewGroups, states = newGroupStates(aggregate.call)) {
     this.#aggregate = aggregate;
+    this.#few = few;
     this.states = states;
   }
 
@@ -123,7 +127,8 @@ export class AggregateColumn {
     const { states } = this;
     if (column === undefined) {
       const { rows, count } = selection;
-      states.addNumbers?.({ rows, count, groupOf, values: noValues, scale: 0 });
+      const few = this.#few.ofRows(selection);
+      states.addNumbers?.({ rows, count, groupOf, values: noValues, scale: 0, few });
       return states.addNumbers !== undefined;
     }
     if (name === "min" || name === "max") {
@@ -153,8 +158,10 @@ export class AggregateColumn {
       if (selection !== own) own.takeFrom(selection);
       own.keepWhere(nulls, "zero");
     }
-    const { rows, count } = nulls === undefined ? selection : own;
-    this.states.addNumbers?.({ rows, count, groupOf, values, scale, shownScales });
+    const present = nulls === undefined ? selection : own;
+    const { rows, count } = present;
+    const few = this.#few.ofRows(present);
+    this.states.addNumbers?.({ rows, count, groupOf, values, scale, shownScales, few });
   }
 
   #addExtremes(

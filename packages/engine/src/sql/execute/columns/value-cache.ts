@@ -115,10 +115,11 @@ export class PairCache implements NumberCache {
 function findFours(
   values: Int32Array | Uint16Array | Uint32Array,
   numbers: Uint32Array,
-  { rows, count }: Selection,
+  { rows, count, isDense }: Selection,
   from: number,
   found: Uint32Array,
 ): number {
+  if (isDense) return findDenseFours(values, numbers, count, from, found);
   let at = from;
   for (; at + 4 <= count; at += 4) {
     const first = numberAt(numbers, values[rows[at] ?? 0] ?? 0);
@@ -132,6 +133,28 @@ function findFours(
     found[rows[at + 3] ?? 0] = fourth - 1;
   }
   return at;
+}
+
+function findDenseFours(
+  values: Int32Array | Uint16Array | Uint32Array,
+  numbers: Uint32Array,
+  count: number,
+  from: number,
+  found: Uint32Array,
+): number {
+  let row = from;
+  for (; row + 4 <= count; row += 4) {
+    const first = numberAt(numbers, values[row] ?? 0);
+    const second = numberAt(numbers, values[row + 1] ?? 0);
+    const third = numberAt(numbers, values[row + 2] ?? 0);
+    const fourth = numberAt(numbers, values[row + 3] ?? 0);
+    if (first === 0 || second === 0 || third === 0 || fourth === 0) break;
+    found[row] = first - 1;
+    found[row + 1] = second - 1;
+    found[row + 2] = third - 1;
+    found[row + 3] = fourth - 1;
+  }
+  return row;
 }
 
 function numberAt(numbers: Uint32Array, place: number): number {

@@ -35,8 +35,8 @@ function keepPassing(
   selection: Selection,
 ): void {
   const { rows, count } = selection;
-  let kept = 0;
-  let at = 0;
+  let at = selection.isDense ? count & ~3 : 0;
+  let kept = keepDense(values, limit, outcomes, rows, at);
   for (; at + 4 <= count; at += 4) {
     const first = rows[at] ?? 0;
     const second = rows[at + 1] ?? 0;
@@ -57,6 +57,29 @@ function keepPassing(
     kept += passes(values[row] ?? 0, limit, outcomes);
   }
   selection.count = kept;
+}
+
+/** The same for the first `count` rows of a block, a multiple of four. Returns how many it has kept. */
+function keepDense(
+  values: ScaledNumbers["values"],
+  limit: number,
+  outcomes: number,
+  rows: Uint32Array,
+  count: number,
+): number {
+  let kept = 0;
+  for (let row = 0; row < count; row += 4) {
+    const secondAt = kept + passes(values[row] ?? 0, limit, outcomes);
+    const thirdAt = secondAt + passes(values[row + 1] ?? 0, limit, outcomes);
+    const fourthAt = thirdAt + passes(values[row + 2] ?? 0, limit, outcomes);
+    const next = fourthAt + passes(values[row + 3] ?? 0, limit, outcomes);
+    rows[kept] = row;
+    rows[secondAt] = row + 1;
+    rows[thirdAt] = row + 2;
+    rows[fourthAt] = row + 3;
+    kept = next;
+  }
+  return kept;
 }
 
 const mirrored: Readonly<Record<string, string>> = {
