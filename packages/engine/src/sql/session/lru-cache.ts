@@ -34,16 +34,18 @@ export class LruCache<Value> {
     return value;
   }
 
-  set(key: string, value: Value): void {
-    this.#remove(key);
+  /** `heir` gets the entries that have to make room. */
+  set(key: string, value: Value, heir?: LruCache<Value>): void {
+    this.remove(key);
     const length = this.#lengthOf(key, value);
     if (length > this.#lengthMax) return;
     this.#newest = key;
     this.#length += length;
     this.#entries.set(key, value);
-    for (const oldest of this.#entries.keys()) {
+    for (const [oldest, dropped] of this.#entries) {
       if (this.#entries.size <= this.#entriesMax && this.#length <= this.#lengthMax) return;
-      this.#remove(oldest);
+      this.remove(oldest);
+      heir?.set(oldest, dropped);
     }
   }
 
@@ -52,10 +54,46 @@ export class LruCache<Value> {
     this.#length = 0;
   }
 
-  #remove(key: string): void {
+  /** Returns what it had. */
+  remove(key: string): Value | undefined {
     const value = this.#entries.get(key);
-    if (value === undefined) return;
+    if (value === undefined) return undefined;
     this.#entries.delete(key);
     this.#length -= this.#lengthOf(key, value);
+    return value;
+  }
+}
+
+/**
+ * Two such caches, each with these limits. An entry begins in the first, moves to the second when it is found, and back when that is
+ * full. So keys that come only once take half of the room at most, and do not push out those that come again.
+ *
+ * Invariant: a key is in one of them at most.
+ */
+export class SegmentedCache<Value> {
+  readonly #onTrial: LruCache<Value>;
+  readonly #proven: LruCache<Value>;
+
+  constructor(entriesMax: number, lengthMax: number) {
+    this.#onTrial = new LruCache(entriesMax, lengthMax);
+    this.#proven = new LruCache(entriesMax, lengthMax);
+  }
+
+  get(key: string): Value | undefined {
+    const proven = this.#proven.get(key);
+    if (proven !== undefined) return proven;
+    const value = this.#onTrial.remove(key);
+    if (value !== undefined) this.#proven.set(key, value, this.#onTrial);
+    return value;
+  }
+
+  set(key: string, value: Value): void {
+    this.#proven.remove(key);
+    this.#onTrial.set(key, value);
+  }
+
+  clear(): void {
+    this.#onTrial.clear();
+    this.#proven.clear();
   }
 }

@@ -2,7 +2,7 @@ import { SqlError } from "#base/errors.ts";
 import type { Steps } from "#base/steps.ts";
 import { isLongText, parseInSteps, parseStatements } from "#sql/parse/parser.ts";
 import type { ParsedStatement } from "#sql/parse/parser.ts";
-import { LruCache } from "./lru-cache.ts";
+import { LruCache, SegmentedCache } from "./lru-cache.ts";
 import type { PlannedQuery } from "./planned-query.ts";
 
 export interface StatementCacheLimits {
@@ -10,7 +10,7 @@ export interface StatementCacheLimits {
   readonly plansMax: number;
   /** Longer texts are kept apart, since most are loads that do not come again. */
   readonly textLengthMax: number;
-  /** Of all those together. */
+  /** Of all those together, and once more of those that have come again. */
   readonly longTextsLengthMax: number;
   readonly statementLengthMax: number;
 }
@@ -30,12 +30,12 @@ const shortTextsLengthMax = 1024 * 1024;
 class TextCache<Value> {
   readonly #textLengthMax: number;
   readonly #short: LruCache<Value>;
-  readonly #long: LruCache<Value>;
+  readonly #long: SegmentedCache<Value>;
 
   constructor(entriesMax: number, { textLengthMax, longTextsLengthMax }: StatementCacheLimits) {
     this.#textLengthMax = textLengthMax;
     this.#short = new LruCache(entriesMax, shortTextsLengthMax);
-    this.#long = new LruCache(entriesMax, longTextsLengthMax);
+    this.#long = new SegmentedCache(entriesMax, longTextsLengthMax);
   }
 
   get(key: string): Value | undefined {
@@ -51,7 +51,7 @@ class TextCache<Value> {
     this.#long.clear();
   }
 
-  #cacheOf(key: string): LruCache<Value> {
+  #cacheOf(key: string): LruCache<Value> | SegmentedCache<Value> {
     return key.length <= this.#textLengthMax ? this.#short : this.#long;
   }
 }
