@@ -87,3 +87,38 @@ test("an overlay that is full of small commits is as overdue as one that is full
   expect(overdueMebibytes(12 * mebibyte)).toBeCloseTo(4);
   expect(overdueMebibytes(40 * mebibyte)).toBeCloseTo(32);
 });
+
+/** The schedule at its first flush, if this is applied ten times a second until then, or so many times. */
+async function atFirstFlush(growth: Partial<Growth>, count = Infinity): Promise<FlushSchedule> {
+  const clock = new SimClock();
+  let hasFlushed = false;
+  const flush = () => {
+    hasFlushed = true;
+    schedule.asked();
+    schedule.began();
+    return Promise.resolve();
+  };
+  const runtime = simRuntime(1, { clock });
+  const schedule = new FlushSchedule(runtime, {}, { flush, isQueued: () => false });
+  for (let time = 0; ; time++) {
+    if (time < count) schedule.grew(layer, { ...nothing, ...growth });
+    await clock.run(clock.sleep(100));
+    if (hasFlushed) return schedule;
+  }
+}
+
+test.each([
+  ["beside a moderate stream of small commits", { pointBytes: 50_000 }, Infinity, "leisurely"],
+  ["beside a stream that nearly fills the overlay", { pointBytes: 110_000 }, Infinity, "gentle"],
+  ["beside a stream with runs", { pointBytes: 5_000, runBytes: 5_000 }, Infinity, "gentle"],
+  ["once the writes have calmed down", { pointBytes: 50_000 }, 30, "gentle"],
+])("the pace of a flush %s", async (_, growth, count, pace) => {
+  expect((await atFirstFlush(growth, count)).paceOf({ hasWaiting: false })).toBe(pace);
+});
+
+test("a leisurely flush ceases to be so when somebody waits for it", async () => {
+  const schedule = await atFirstFlush({ pointBytes: 50_000 });
+  expect(schedule.paceOf({ hasWaiting: true })).toBe("urgent");
+  schedule.asked();
+  expect(schedule.paceOf({ hasWaiting: false })).toBe("gentle");
+});

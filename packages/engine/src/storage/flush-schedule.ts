@@ -1,4 +1,5 @@
 import type { Cancel, Runtime } from "#runtime/ports.ts";
+import type { BackendQueue } from "./backend-queue.ts";
 import type { OverlayLayer } from "./overlay.ts";
 import { isDiskFull, restFactor, retryMs } from "./room.ts";
 import type { StoreOptions } from "./store-options.ts";
@@ -15,6 +16,8 @@ const runsPerSingle = 16;
  * whether it has 20,000 rows or three times that.
  */
 const pointsPerSingle = 3;
+/** A node that fills more of its overlay between two flushes needs its disk, and would lose a tenth of its rate to a leisurely one. */
+const leisurelyFillMax = 2 / 3;
 /** A read of one key looks into each. */
 const layersMax = 12;
 const overdueBytesPerLayer = 2 * 2 ** 20;
@@ -28,6 +31,12 @@ const restMsMax = 5_000;
  * finds no majority that answers quickly.
  */
 const limitShares = [2 / 3, 1, 5 / 6] as const;
+
+/**
+ * `urgent`: the next flush, or other work on the backend, waits for this one. `leisurely`: it has become due by time alone, beside a
+ * moderate stream of single writes, and nobody has asked for it.
+ */
+export type FlushPace = "urgent" | "gentle" | "leisurely";
 
 interface Flushes {
   readonly flush: () => Promise<void>;
@@ -67,6 +76,7 @@ export class FlushSchedule {
   #isStuck = false;
   /** The overlay is full, and waits for calm all the same. */
   #isPutOff = false;
+  #isLeisurely = false;
   #isClosed = false;
 
   constructor(runtime: Runtime, options: StoreOptions, flushes: Flushes) {
@@ -115,6 +125,17 @@ export class FlushSchedule {
     return bytes - Math.floor(extraPointBytes) - Math.min(runBytes, this.#runBytesMax);
   }
 
+  /** Of the flush that has its turn in this queue. */
+  paceOf({ hasWaiting }: Pick<BackendQueue, "hasWaiting">): FlushPace {
+    if (hasWaiting) return "urgent";
+    return this.#isLeisurely ? "leisurely" : "gentle";
+  }
+
+  /** Call it whenever a flush is asked for. */
+  asked(): void {
+    this.#isLeisurely = false;
+  }
+
   /** A flush has begun, whoever asked for it. */
   began(): void {
     this.#waiting = { singleBytes: 0, pointBytes: 0, runBytes: 0, layerCount: 0 };
@@ -147,9 +168,20 @@ export class FlushSchedule {
       const isBusy = bytesOf(waiting) - bytesBefore >= busyBytesMin;
       const calm = isBusy ? 0 : calmIntervals + 1;
       const isCalm = calm > waiting.runBytes / runBytesPerInterval || calm >= calmIntervalsMax;
-      if (isCalm || intervalsLeft <= 1) this.#flush();
+      if (isCalm) this.#flush();
+      else if (intervalsLeft <= 1) this.#flushBesideWriters();
       else this.#flushWhenCalm(intervalsLeft - 1, calm);
     });
+  }
+
+  #flushBesideWriters(): void {
+    const waiting = this.#waiting;
+    const isLeisurely =
+      !this.#flushes.isQueued() &&
+      waiting.runBytes === 0 &&
+      this.#fillOf(waiting) <= leisurelyFillMax;
+    this.#flush();
+    this.#isLeisurely = isLeisurely;
   }
 
   #flush(): void {

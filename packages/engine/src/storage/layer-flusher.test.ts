@@ -1,6 +1,7 @@
 import { expect, test } from "vitest";
 import { SimClock } from "#runtime/sim/sim-clock.ts";
 import { FlushedLayers } from "./flushed-layers.ts";
+import type { FlushPace } from "./flush-schedule.ts";
 import { Integrity } from "./integrity.ts";
 import { LayerFlusher } from "./layer-flusher.ts";
 import { MemoryStore, MemoryTables } from "./memory-store.ts";
@@ -24,7 +25,7 @@ class SlowClock extends SimClock {
 }
 
 /** Flushes so many rows of this length. */
-async function flush(count: number, length: number, isUrgent: boolean): Promise<SlowClock> {
+async function flush(count: number, length: number, pace: FlushPace): Promise<SlowClock> {
   const clock = new SlowClock();
   const backend = new PackedStore(new MemoryStore(clock, new MemoryTables()), 8);
   const flusher = new LayerFlusher({
@@ -34,7 +35,7 @@ async function flush(count: number, length: number, isUrgent: boolean): Promise<
     flushed: new FlushedLayers(clock, { wallMs: 0, logical: 0 }),
     integrity: new Integrity(2),
     rowsMax: 3_000,
-    isUrgent: () => isUrgent,
+    pace: () => pace,
     expectsKeysIn: () => false,
   });
   const layer = new OverlayLayer();
@@ -53,12 +54,14 @@ test.each([
   ["after each long row", 50, 100_000, 50],
   ["within a very long one", 1, 3_000_000, 20],
 ])("a flush lets others in %s", async (_, count, length, yieldsMin) => {
-  expect((await flush(count, length, true)).yieldCount).toBeGreaterThanOrEqual(yieldsMin);
+  expect((await flush(count, length, "urgent")).yieldCount).toBeGreaterThanOrEqual(yieldsMin);
 });
 
 test("a flush rests between its steps, unless other work waits for it", async () => {
   // The simulated time goes on only while somebody sleeps.
-  const restedMs = async (isUrgent: boolean) =>
-    SimClock.prototype.monotonicMs.call(await flush(50, 10, isUrgent));
-  expect((await restedMs(false)) - (await restedMs(true))).toBeGreaterThanOrEqual(45);
+  const restedMs = async (pace: FlushPace) =>
+    SimClock.prototype.monotonicMs.call(await flush(50, 10, pace));
+  const gentleMs = await restedMs("gentle");
+  expect(gentleMs - (await restedMs("urgent"))).toBeGreaterThanOrEqual(45);
+  expect(await restedMs("leisurely")).toBeGreaterThanOrEqual(gentleMs + 90);
 });

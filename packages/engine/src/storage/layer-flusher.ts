@@ -6,6 +6,7 @@ import type { Clock } from "#runtime/ports.ts";
 import type { FlushedLayers } from "./flushed-layers.ts";
 import { putFlushedTimestamp } from "./flushed-timestamp.ts";
 import { FlushPlan } from "./flush-plan.ts";
+import type { FlushPace } from "./flush-schedule.ts";
 import { IntentEncoder } from "./intent.ts";
 import { encodeIntentRun } from "./intent-runs.ts";
 import type { Integrity } from "./integrity.ts";
@@ -28,8 +29,7 @@ export interface LayerFlusherParts {
   readonly integrity: Integrity;
   /** Rows in one write. */
   readonly rowsMax: number;
-  /** Whether the next flush, or other work on the backend, waits for this one. */
-  readonly isUrgent: () => boolean;
+  readonly pace: () => FlushPace;
   /** Whether the span has intents, or versions that are not flushed. */
   readonly expectsKeysIn: JoinOptions["expectsKeysIn"];
 }
@@ -50,6 +50,8 @@ const sliceMs = { min: 3, max: 12 } as const;
  * nothing waits behind works in shorter steps, and rests after each.
  */
 const gentle = { sliceMs: 1, restMs: 1, rowsMax: 1_000 } as const;
+/** Each part holds up the log's writes to the disk. Parts this far apart meet a statement once at most. */
+const leisurely = { restMs: 3, rowsMax: 300, restMsAfterPart: 10 } as const;
 /** Of a run, so much is planned in one go. */
 const sliceRows = 500;
 const sliceBytes = 256 * 1024;
@@ -154,26 +156,36 @@ export class LayerFlusher {
 
   /** Writes a part that is not the last one, and begins the next. */
   async #writeEarly(origin: Origin, plan: FlushPlan): Promise<FlushPlan> {
+    const { clock, pace } = this.#parts;
     await this.#writePart(origin, plan, undefined);
-    this.#sliceStartMs = this.#parts.clock.monotonicMs();
+    if (pace() === "leisurely") await clock.sleep(leisurely.restMsAfterPart);
+    this.#sliceStartMs = clock.monotonicMs();
     return this.#newPlan();
   }
 
   /** Asked after each row, since one may be as long as thousands of others. */
   get #isSliceOver(): boolean {
     const tookMs = this.#parts.clock.monotonicMs() - this.#sliceStartMs;
-    return tookMs >= gentle.sliceMs && (tookMs >= this.#sliceMs || !this.#parts.isUrgent());
+    return tookMs >= gentle.sliceMs && (tookMs >= this.#sliceMs || this.#parts.pace() !== "urgent");
+  }
+
+  /** Undefined while the flush is urgent. */
+  get #steps(): { readonly restMs: number; readonly rowsMax: number } | undefined {
+    const pace = this.#parts.pace();
+    if (pace === "urgent") return undefined;
+    return pace === "gentle" ? gentle : leisurely;
   }
 
   get #rowsMax(): number {
-    const { rowsMax, isUrgent } = this.#parts;
-    return isUrgent() ? rowsMax : Math.min(rowsMax, gentle.rowsMax);
+    const { rowsMax } = this.#parts;
+    return Math.min(rowsMax, this.#steps?.rowsMax ?? rowsMax);
   }
 
   async #yield(): Promise<void> {
-    const { clock, isUrgent } = this.#parts;
+    const { clock } = this.#parts;
+    const steps = this.#steps;
     const endMs = clock.monotonicMs();
-    await (isUrgent() ? clock.yield() : clock.sleep(gentle.restMs));
+    await (steps === undefined ? clock.yield() : clock.sleep(steps.restMs));
     this.#sliceStartMs = clock.monotonicMs();
     this.#sliceMs = Math.min(sliceMs.max, Math.max(sliceMs.min, this.#sliceStartMs - endMs));
   }

@@ -150,7 +150,7 @@ export class Store {
       flushed: this.#flushed,
       integrity: this.integrity,
       rowsMax: options.flushRowsMax ?? 3_000,
-      isUrgent: () => this.queue.hasWaiting,
+      pace: () => this.#schedule.paceOf(this.queue),
       expectsKeysIn: (span) =>
         this.#intents.within(span, 1).length > 0 ||
         this.#layers.some((layer) => hasKeysIn(layer, keyString(span.start), keyString(span.end))),
@@ -458,6 +458,7 @@ export class Store {
 
   /** Makes everything applied so far durable. Concurrent calls share one flush. */
   flush(): Promise<void> {
+    this.#schedule.asked();
     this.#queuedFlush ??= this.queue.run(async () => {
       this.#queuedFlush = undefined;
       this.#schedule.began();
