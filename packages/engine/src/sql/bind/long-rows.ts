@@ -1,4 +1,4 @@
-import type { ChunkedList } from "#sql/types/chunked-list.ts";
+import { ChunkedList } from "#sql/types/chunked-list.ts";
 import type { Datum } from "#sql/types/datum.ts";
 import type { Expression } from "./expression.ts";
 
@@ -20,6 +20,18 @@ export class LongRows {
     this.width = width;
     this.#values = values;
     this.#expressions = expressions;
+  }
+
+  /** Undefined unless all values of these rows are constants. */
+  static ofConstants(rows: readonly (readonly Expression[])[]): LongRows | undefined {
+    const values = new ChunkedList<Datum | undefined>();
+    for (const row of rows) {
+      for (const expression of row) {
+        if (expression.kind !== "constant") return undefined;
+        values.push(expression.value);
+      }
+    }
+    return values.length === 0 ? undefined : new LongRows(values.length / rows.length, values, new Map());
   }
 
   get length(): number {

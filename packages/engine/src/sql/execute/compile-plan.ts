@@ -2,6 +2,7 @@ import { assert, unreachable } from "#base/assert.ts";
 import { once } from "#base/once.ts";
 import type { Expression, SortKey, Subquery } from "#sql/bind/expression.ts";
 import { callsVolatile, isOfRowAlone, someExpression } from "#sql/bind/expression-walk.ts";
+import { LongRows } from "#sql/bind/long-rows.ts";
 import { changesData } from "#sql/bind/plan-walk.ts";
 import type {
   AggregatePlan,
@@ -59,6 +60,9 @@ import { waitingFunctions } from "./waiting-functions.ts";
 import { goesInWaves } from "./waves.ts";
 import { compileWindow } from "./window/compile-window.ts";
 import { CteScanOperator, WithOperator } from "./with-operators.ts";
+
+/** A VALUES of more rows gets no closure for each constant. */
+const compiledRowsMax = 1_000;
 
 /** Makes a plan into operators, once per plan; the result may be run any number of times. */
 export function compilePlan(plan: QueryPlan, parts?: CompiledParts): Operator {
@@ -238,8 +242,11 @@ export class PlanCompiler implements ExpressionCompiler {
         return this.#scan(plan);
       case "virtualScan":
         return new VirtualScanOperator(plan, this.expression);
-      case "values":
+      case "values": {
+        const long = plan.rows.length > compiledRowsMax ? LongRows.ofConstants(plan.rows) : undefined;
+        if (long !== undefined) return new LongValuesOperator(long, this.expression);
         return new ValuesOperator(plan.rows.map((row) => this.maker(row)));
+      }
       case "longValues":
         return new LongValuesOperator(plan.rows, this.expression);
       case "functionScan":

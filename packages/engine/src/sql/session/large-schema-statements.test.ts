@@ -231,3 +231,12 @@ test.each([
     expected,
   );
 });
+
+test.each([
+  ["of constants", "(1200, NULL)", "720600|1200"],
+  ["with one expression", "((SELECT 1200), 'x')", "720600|1201"],
+])("a table is made of a long VALUES %s", async (_, last, expected) => {
+  const rows = list((at) => `(${at}, 'x')`, ",", 1_200);
+  const create = `CREATE TABLE made (n, t) AS VALUES ${rows}, ${last}`;
+  expect(await outcome(`${create}; SELECT sum(n) || '|' || count(t) FROM made`)).toEqual([[expected]]);
+});

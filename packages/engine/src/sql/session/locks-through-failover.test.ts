@@ -63,6 +63,24 @@ test("all locks of a session do, in their modes, and a try for a free one is not
   expect(holder.ended).not.toHaveBeenCalled();
 });
 
+test.each(["SELECT pg_advisory_unlock_all()", "DISCARD ALL", "the end of the session"])(
+  "thousands of locks are all released, and others run in between: %s",
+  async (release) => {
+    const { cluster, time } = await open();
+    const client = await SqlClient.onNode(cluster, 1);
+    const [holder, rival] = [await client.connect(), await client.connect()];
+    const all = "FROM generate_series(1, 2500) g WHERE pg_try_advisory_lock(g)";
+    const count = async (session: typeof holder) =>
+      (await time.run(runText(session, `SELECT count(*) ${all}`))).results[0]?.rows;
+    expect(await count(holder)).toEqual([["2500"]]);
+    const yields = vi.spyOn(cluster.node(1).running.runtime.clock, "yield");
+    await time.run<unknown>(release.includes("end") ? holder.close() : runText(holder, release));
+    if (release.includes("end")) await time.runFor(10);
+    expect(yields.mock.calls.length).toBeGreaterThanOrEqual(2);
+    expect(await count(rival)).toEqual([["2500"]]);
+  },
+);
+
 test("blocks that take turns by a lock do so through the death of its leaseholder", async () => {
   const { cluster, time, holder, rival } = await open();
   const begin = "BEGIN ISOLATION LEVEL READ COMMITTED; SELECT pg_advisory_xact_lock(7)";

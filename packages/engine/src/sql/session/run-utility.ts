@@ -395,7 +395,7 @@ async function runDiscard(
     await closeAll(state);
     state.prepared.clear();
     state.settings.resetAll();
-    state.advisoryLocks.releaseAll();
+    await state.advisoryLocks.releaseAll();
     state.notifications.unlistenAll();
   }
   if (statement.target === "temp" && state.transaction !== undefined) {

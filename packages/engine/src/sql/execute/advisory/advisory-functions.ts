@@ -50,8 +50,8 @@ export const advisoryFunctions: readonly (readonly [string, WaitingFunction])[] 
   ["pg_advisory_unlock_shared", releasing("shared")],
   [
     "pg_advisory_unlock_all",
-    (_args, run) => {
-      run.advisoryLocks.releaseAll();
+    async (_args, run) => {
+      await run.advisoryLocks.releaseAll();
       return "";
     },
   ],

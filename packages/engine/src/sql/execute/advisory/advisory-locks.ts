@@ -11,6 +11,7 @@ import { LockWatch } from "./lock-watch.ts";
 
 /** How often a session that waits looks whether those it waits for wait for it. */
 const lookMs = 1_000;
+const releasesPerSlice = 1_000;
 
 export type AdvisoryMode = "shared" | "exclusive";
 
@@ -160,16 +161,18 @@ export class AdvisoryLocks {
     return at >= 0 || this.#countDown(name, "session", mode);
   }
 
-  /** All that do not end with the transaction. */
-  releaseAll(): void {
+  /** All that do not end with the transaction. Others run in between, but no cancel stops it half way. */
+  async releaseAll(): Promise<void> {
+    let count = 0;
     for (const [name, held] of this.#held) {
+      if (++count % releasesPerSlice === 0) await this.#options.clock.yield();
       held.counts.session.shared = held.counts.session.exclusive = 0;
-      this.#dropUnused(name, held);
+      if (this.#held.get(name) === held) this.#dropUnused(name, held);
     }
   }
 
   close(): void {
-    this.releaseAll();
+    void this.releaseAll();
     this.#watch.stop();
   }
 
