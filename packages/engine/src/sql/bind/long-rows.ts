@@ -31,7 +31,9 @@ export class LongRows {
         values.push(expression.value);
       }
     }
-    return values.length === 0 ? undefined : new LongRows(values.length / rows.length, values, new Map());
+    return values.length === 0
+      ? undefined
+      : new LongRows(values.length / rows.length, values, new Map());
   }
 
   get length(): number {

@@ -243,7 +243,8 @@ export class PlanCompiler implements ExpressionCompiler {
       case "virtualScan":
         return new VirtualScanOperator(plan, this.expression);
       case "values": {
-        const long = plan.rows.length > compiledRowsMax ? LongRows.ofConstants(plan.rows) : undefined;
+        const long =
+          plan.rows.length > compiledRowsMax ? LongRows.ofConstants(plan.rows) : undefined;
         if (long !== undefined) return new LongValuesOperator(long, this.expression);
         return new ValuesOperator(plan.rows.map((row) => this.maker(row)));
       }

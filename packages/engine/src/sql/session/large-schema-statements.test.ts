@@ -238,5 +238,7 @@ test.each([
 ])("a table is made of a long VALUES %s", async (_, last, expected) => {
   const rows = list((at) => `(${at}, 'x')`, ",", 1_200);
   const create = `CREATE TABLE made (n, t) AS VALUES ${rows}, ${last}`;
-  expect(await outcome(`${create}; SELECT sum(n) || '|' || count(t) FROM made`)).toEqual([[expected]]);
+  expect(await outcome(`${create}; SELECT sum(n) || '|' || count(t) FROM made`)).toEqual([
+    [expected],
+  ]);
 });
