@@ -65,8 +65,8 @@ export interface DiskFile {
    * the process must stop: retrying a failed sync can report success for data that was dropped.
    */
   sync(): Promise<void>;
-  /** Reserves space up to there, all or nothing, so that later writes inside it change no metadata. */
-  allocate(bytes: number): Promise<void>;
+  /** Reserves space up to there, all or nothing, so that later writes inside it change no metadata. `rest` is awaited between the steps of that. */
+  allocate(bytes: number, rest?: () => Promise<void> | undefined): Promise<void>;
   truncate(bytes: number): Promise<void>;
   size(): Promise<number>;
   close(): Promise<void>;

@@ -22,6 +22,8 @@ export interface HeldSegment {
 
 /** So many writes that claim nothing fit into the margin together. */
 const unclaimedWritesMax = 128;
+/** Between the steps in which a segment is reserved. All replicas do that at the same time, right behind a large write. */
+const restMs = 8;
 
 /**
  * The disk space that the log holds as files, and that no other program can take: the rest of its segment, and the next one.
@@ -31,7 +33,7 @@ const unclaimedWritesMax = 128;
  *
  * - A claim is met if it fits behind the queued records and the other claims, and half a segment is left. That margin is for small writes
  *   and the system's own. The next segment is made as long as it takes.
- * - The next segment's file is worked on by one task at a time.
+ * - The next segment's file is worked on by one task at a time. That takes its time until somebody waits for it.
  */
 export class LogRoom {
   readonly #options: LogRoomOptions;
@@ -40,6 +42,8 @@ export class LogRoom {
   #nextNumber = 0;
   #next: HeldSegment | undefined;
   #task: Promise<void> | undefined;
+  /** Somebody waits for the task. */
+  #isAwaited = false;
   #cancelRetry: Cancel | undefined;
   #claimedBytes = 0;
   #unmetCount = 0;
@@ -103,7 +107,7 @@ export class LogRoom {
 
   /** Takes from the disk what so many more bytes need. False if it is full; otherwise ask `holds` again, since others may have been quicker. */
   async grow(bytes: number): Promise<boolean> {
-    while (this.#task !== undefined) await this.#task;
+    while (this.#task !== undefined) await this.#hurried();
     if (this.holds(bytes)) return true;
     if (this.#isShort || this.#isClosed) return false;
     const margins = Math.ceil((this.#dueBytes + bytes) / this.#marginBytes) + 1;
@@ -119,7 +123,7 @@ export class LogRoom {
 
   /** Hands the next segment to `begin`, and reserves the one after it. False if the disk had no room for it. */
   async advance(begin: (segment: HeldSegment) => Promise<void>): Promise<boolean> {
-    while (this.#task !== undefined) await this.#task;
+    while (this.#task !== undefined) await this.#hurried();
     const next = this.#next;
     if (next === undefined) return false;
     const begun = begin(next);
@@ -136,12 +140,18 @@ export class LogRoom {
 
   async close(): Promise<void> {
     this.#isClosed = true;
-    while (this.#task !== undefined) await this.#task;
+    while (this.#task !== undefined) await this.#hurried();
     this.#cancelRetry?.();
     await this.#next?.file.close();
   }
 
+  #hurried(): Promise<void> | undefined {
+    this.#isAwaited = true;
+    return this.#task;
+  }
+
   #run<Result>(task: Promise<Result>): Promise<Result> {
+    this.#isAwaited = false;
     this.#task = task.then(
       () => void (this.#task = undefined),
       (error: unknown) =>
@@ -152,17 +162,19 @@ export class LogRoom {
 
   async #reserve(): Promise<void> {
     const { runtime, segmentBytes } = this.#options;
-    this.#isShort = !(await fits(this.#allocate(segmentBytes)));
+    // An attempt on a full disk holds its last bytes, which a flush may need.
+    const rest = () => (this.#isAwaited || this.#isShort ? undefined : runtime.clock.sleep(restMs));
+    this.#isShort = !(await fits(this.#allocate(segmentBytes, rest)));
     if (!this.#isShort || this.#isClosed) return;
     for (const handler of this.#shortHandlers) handler();
     this.#cancelRetry = runtime.clock.after(retryMs, () => this.reserve(this.#nextNumber));
   }
 
-  async #allocate(bytes: number): Promise<void> {
+  async #allocate(bytes: number, rest?: () => Promise<void> | undefined): Promise<void> {
     const { disk, directory } = this.#options;
     const path = segmentPath(directory, this.#nextNumber);
     await this.#next?.file.allocate(bytes);
-    const file = this.#next?.file ?? (await reserveSegment(disk, directory, path, bytes));
+    const file = this.#next?.file ?? (await reserveSegment(disk, directory, path, bytes, rest));
     this.#next = { file, bytes };
   }
 }

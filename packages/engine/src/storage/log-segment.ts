@@ -38,11 +38,12 @@ export async function reserveSegment(
   directory: string,
   path: string,
   bytes: number,
+  rest?: () => Promise<void> | undefined,
 ): Promise<DiskFile> {
   const file = await disk.open(path, "create");
   try {
     await holdManifest(disk, `${directory}/MANIFEST.next`);
-    await file.allocate(Math.max(bytes, segmentHeaderBytes));
+    await file.allocate(Math.max(bytes, segmentHeaderBytes), rest);
     await disk.syncDirectory(directory);
     return file;
   } catch (error) {

@@ -207,11 +207,12 @@ class OpenFile implements DiskFile {
   }
 
   /** Writes zeros, because a hole would still need its blocks recorded at the next fdatasync. */
-  async allocate(bytes: number): Promise<void> {
+  async allocate(bytes: number, rest?: () => Promise<void> | undefined): Promise<void> {
     const sizeBefore = await this.size();
     if (sizeBefore >= bytes) return;
     try {
       for (let size = sizeBefore; size < bytes; size += zeros.length) {
+        if (size > sizeBefore) await rest?.();
         await this.write(size, [zeros.subarray(0, Math.min(zeros.length, bytes - size))]);
       }
     } catch (error) {
