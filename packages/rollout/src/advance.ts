@@ -453,7 +453,7 @@ function regression(run: Run, verdict: GateVerdict, nowMs: number): Run {
     : paused(run, { reason: "gate", ...where }, nowMs);
 }
 
-function isTouched(node: NodeRun): boolean {
+export function isTouched(node: NodeRun): boolean {
   return node.state === "done" || (isUnderWay(node) && node.step !== "eligible");
 }
 

@@ -37,6 +37,29 @@ test("one click upgrades every node; finalising is for a person", async () => {
   expect((await trial.store.load("r"))?.state).toBe("completed");
 });
 
+test("a run that starts before there are rates learns what is usual before its first node", async () => {
+  const trial = new Trial();
+  const { measures } = trial.ports;
+  let hasRates = false;
+  const sample = async () => {
+    const { readings, ...rest } = await measures.sample();
+    const known = readings.filter(({ measure }) => hasRates || !measure.endsWith("PerS"));
+    return { ...rest, readings: known };
+  };
+  const driver = await trial.start({ measures: { sample } });
+  await trial.until(driver, ["running"]);
+  await trial.clock.pass(5_000);
+  const before = driver.status.run.baseline;
+  expect(before.map(({ measure }) => measure)).not.toContain("conflictsPerS");
+  hasRates = true;
+  const run = await trial.until(driver, ["awaitingFinalise", "paused", "rolledBack"]);
+  expect(run.state).toBe("awaitingFinalise");
+  expect(run.baseline.slice(0, before.length)).toEqual(before);
+  expect(run.baseline).toContainEqual(
+    expect.objectContaining({ measure: "conflictsPerS", high: 9 }),
+  );
+});
+
 test("finalising waits for figures from after the last drain, and then stays possible", async () => {
   const plan = quickPlan({ policy: { clusterSoakMs: 600_000 } });
   // F1 is left out: it remembers the node that was down, and would hide what the others say meanwhile.

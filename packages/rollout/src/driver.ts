@@ -2,7 +2,7 @@
  * The shell around the state machine: it saves before it acts, acts once, and tells the machine what came of it.
  * One driver leads one run. It gives up at once when somebody else takes the lead.
  */
-import { type Advance, advance } from "./advance.ts";
+import { type Advance, advance, isTouched } from "./advance.ts";
 import type { Intent } from "./effect.ts";
 import { evaluateGate } from "./evaluate-gate.ts";
 import { baselineOf } from "./figures.ts";
@@ -20,7 +20,7 @@ import {
   type RunStore,
 } from "./ports.ts";
 import type { CommandRefusal } from "./refusal.ts";
-import { isOver, type Run } from "./run.ts";
+import { type Baseline, isOver, type Run } from "./run.ts";
 import { isStopDrill } from "./stop-drill.ts";
 import type { Command, RunEvent } from "./run-event.ts";
 
@@ -330,13 +330,23 @@ export class Driver {
       nowMs,
     };
     const verdicts = gatesDue(run).map((question) => evaluateGate(question, evidence));
-    const isBefore = run.startedAtMs === undefined;
-    return {
-      kind: "judged",
-      verdicts,
-      atMs: nowMs,
-      ...(isBefore ? { baseline: baselineOf(this.#samples, nodes) } : {}),
-    };
+    const baseline = this.#newBaseline(nodes);
+    return { kind: "judged", verdicts, atMs: nowMs, ...(baseline && { baseline }) };
+  }
+
+  /**
+   * What is usual stays as it was at the start. But a rate takes two readings, which a console that has just started lacks, and the first
+   * node waits for gates that need them. So what is missing is added until a node is touched.
+   */
+  #newBaseline(nodes: readonly NodeId[]): readonly Baseline[] | undefined {
+    const run = this.#run;
+    if (run.startedAtMs === undefined) return baselineOf(this.#samples, nodes);
+    if (run.state !== "running" || run.nodes.some(isTouched)) return undefined;
+    const missing = baselineOf(this.#samples, nodes).filter(
+      ({ measure, node }) =>
+        !run.baseline.some((one) => one.measure === measure && one.node === node),
+    );
+    return missing.length === 0 ? undefined : [...run.baseline, ...missing];
   }
 }
 
