@@ -118,7 +118,8 @@ test.each([
     demo.kill("SIGINT");
     while (isRepeated && demo.exitCode === null && demo.signalCode === null) {
       process.kill(-Number(demo.pid), "SIGINT");
-      await sleep(20);
+      // So often that one is likely to meet the command that stops the nodes just as it is made.
+      await sleep(1);
     }
     expect(await ended).toEqual([0, null]);
     expect(told("ended")).toEqual(told("runs"));

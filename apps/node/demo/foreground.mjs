@@ -110,6 +110,15 @@ function cluster(command, options) {
   return { child, ended };
 }
 
+/** Resolves to the exit code. Until the command has a process group of its own, a Ctrl-C still ends it, before it has done anything. */
+async function stopNodes() {
+  for (;;) {
+    const { child, ended } = cluster("stop", ["--keep"]);
+    const code = await ended;
+    if (child.signalCode !== "SIGINT") return code;
+  }
+}
+
 /** Continues with the data of an earlier start unless that is to go. Ends the process. */
 export async function runInForeground({ isFresh, hasConsole }) {
   const isResume = existsSync(join(clusterFolder, "holo_fusion/data")) && !isFresh;
@@ -124,7 +133,7 @@ export async function runInForeground({ isFresh, hasConsole }) {
     // Nodes run on without the command that starts them, and it must not start more of them meanwhile.
     start.child.kill("SIGTERM");
     await start.ended;
-    const stopped = await cluster("stop", ["--keep"]).ended;
+    const stopped = await stopNodes();
     process.exit(code === 0 ? stopped : code);
   }
   process.on("SIGINT", () => void stop(0));
