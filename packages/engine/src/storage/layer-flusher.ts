@@ -50,7 +50,7 @@ const sliceMs = { min: 3, max: 12 } as const;
  * nothing waits behind works in shorter steps, and rests after each.
  */
 const gentle = { sliceMs: 1, restMs: 1, rowsMax: 1_000 } as const;
-/** Each part holds up the log's writes to the disk. Parts this far apart meet a statement once at most. */
+/** Each part holds up the log's writes to the disk. A short statement seldom meets two that lie this far apart. */
 const leisurely = { restMs: 3, rowsMax: 300, restMsAfterPart: 10 } as const;
 /** Of a run, so much is planned in one go. */
 const sliceRows = 500;
