@@ -24,6 +24,13 @@ export interface NearbyParts {
   readonly directory: PackDirectory;
   /** Returns a reader that has the pack, until it is called for another. Undefined if the pack is damaged. */
   readonly open: (place: Stretch) => PackReader | undefined;
+  readonly cache: ScatteredRows | undefined;
+}
+
+/** Keeps rows that lie far from the one that was read before them, since each takes a search of its own. */
+export interface ScatteredRows {
+  find(key: Uint8Array): Buffer | undefined;
+  offer(key: Uint8Array, row: Buffer): void;
 }
 
 /**
@@ -46,9 +53,17 @@ export class NearbyReader {
 
   /** As `PackedReader.get`. */
   get(key: Uint8Array): Buffer | undefined {
-    const row = this.#single(key);
-    if (row !== undefined) return row;
-    const place = this.#placeOf(key);
+    const name = keyString(key);
+    const cache = this.#isInLastPack(name) ? undefined : this.#parts.cache;
+    const cached = cache?.find(key);
+    if (cached !== undefined) return cached;
+    const row = this.#single(key) ?? this.#packed(key, name);
+    if (row !== undefined) cache?.offer(key, row);
+    return row;
+  }
+
+  #packed(key: Uint8Array, name: string): Buffer | undefined {
+    const place = this.#placeOf(name);
     if (place === undefined) return undefined;
     const pack = this.#parts.open(place);
     if (pack === undefined) return lostRows;
@@ -78,8 +93,12 @@ export class NearbyReader {
     return undefined;
   }
 
-  #placeOf(key: Uint8Array): Stretch | undefined {
-    const name = keyString(key);
+  #isInLastPack(name: string): boolean {
+    const last = this.#around?.next;
+    return last !== undefined && last.start <= name && name < last.end;
+  }
+
+  #placeOf(name: string): Stretch | undefined {
     let around = this.#around;
     if (around === undefined || name < around.name || (around.next && name >= around.next.end)) {
       around = this.#around = { name, next: this.#parts.directory.from(name) };

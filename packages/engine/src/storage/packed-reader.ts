@@ -2,7 +2,7 @@ import { keyOf, keyString } from "#base/bytes.ts";
 import type { Span } from "#base/ids.ts";
 import { HistoryPacks } from "./history-packs.ts";
 import { LoadedPacks, type KeptPack } from "./loaded-packs.ts";
-import { NearbyReader } from "./nearby-reader.ts";
+import { NearbyReader, type ScatteredRows } from "./nearby-reader.ts";
 import type { OrderedRange, OrderedReader, TableName } from "./ordered-store.ts";
 import { PackDirectory } from "./pack-directory.ts";
 import { PackReader } from "./pack.ts";
@@ -74,9 +74,9 @@ export class PackedReader implements OrderedReader {
   }
 
   /** For many keys of `newest`, until the next write. */
-  nearby(): NearbyReader {
+  nearby(cache?: ScatteredRows): NearbyReader {
     const open = (place: Stretch) => this.packAt(place);
-    return new NearbyReader({ tables: this.#tables, directory: this.directory, open });
+    return new NearbyReader({ tables: this.#tables, directory: this.directory, open, cache });
   }
 
   scan(table: TableName, range: OrderedRange, visit: Visit): void {

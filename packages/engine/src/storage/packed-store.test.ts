@@ -108,6 +108,9 @@ class Twins {
       const name = this.#name();
       expect(reader.get("newest", keyOf(name))?.toString("hex")).toBe(rows.get(name));
       if (reader instanceof PackedStore) {
+        const nearby = reader.nearbyCached();
+        for (const other of [this.#name(), this.#name(), name])
+          expect(nearby.get(keyOf(other))?.toString("hex")).toBe(rows.get(other));
         expect(reader.cachedRow(keyOf(name))?.toString("hex")).toBe(rows.get(name));
       }
       const [start = "", last] = [name, this.#name()].sort();
@@ -283,6 +286,21 @@ test("a cached row stays cached when it is changed, and is not changed by a writ
   });
   await expect(clock.run(failing)).rejects.toThrow("no room");
   expect(store.cachedRow(key)?.toString()).toBe("newer");
+});
+
+test("a row that reads of many keys keep coming back to is cached, unless a write is under way", async () => {
+  const { clock, store } = storeOfLetters();
+  const key = keyOf("kc");
+  const packAt = vi.spyOn(store, "packAt");
+  const packsOpenedByReads = (): number => {
+    packAt.mockClear();
+    for (let time = 0; time < 20; time++) expect(store.nearbyCached().get(key)).toBeDefined();
+    return packAt.mock.calls.length;
+  };
+  const written = store.write((batch) => batch.put("newest", keyOf("z"), keyOf("elsewhere")));
+  expect(packsOpenedByReads()).toBe(20);
+  await clock.run(written);
+  expect(packsOpenedByReads()).toBe(5);
 });
 
 /** Reads a hundred ascending keys that are not there. */

@@ -4,6 +4,7 @@ import type { Span } from "#base/ids.ts";
 import type { PackedTables } from "#base/storage-format.ts";
 import { putHistoryPack, type HistoryPackChange } from "./history-level.ts";
 import { planCutOut } from "./history-pack-removal.ts";
+import type { NearbyReader } from "./nearby-reader.ts";
 import type {
   OrderedBatch,
   OrderedReader,
@@ -34,6 +35,8 @@ export interface PackedBatch extends OrderedBatch {
 const removedPacksMax = 200;
 /** Some 18 MB. */
 const keptPacksMax = 3_072;
+/** Reads of many keys leave few of their rows in the cache, so that one large join does not push out those of point reads. */
+const offersPerKept = 5;
 
 /**
  * An OrderedStore whose `newest` may have rows in packs: a hundred rows then cost about as much to store as three by themselves.
@@ -50,6 +53,7 @@ export class PackedStore extends PackedReader implements OrderedStore {
   readonly #vacant = new VacantSpans(this);
   #writesUnderWay = 0;
   #writeCount = 0;
+  #offers = 0;
   #packed: PackedTables = "none";
 
   constructor(tables: OrderedStore, rowsMin: number) {
@@ -89,6 +93,17 @@ export class PackedStore extends PackedReader implements OrderedStore {
     if (row === undefined) this.#vacant.missed(key);
     else if (row !== lostRows) this.#cache.keep(key, row);
     return row;
+  }
+
+  /** Like `nearby`, for rows that may be asked for again. */
+  nearbyCached(): NearbyReader {
+    return this.nearby({
+      find: (key) => this.#cache.find(key),
+      offer: (key, row) => {
+        if (++this.#offers % offersPerKept !== 0 || this.#writesUnderWay > 0) return;
+        if (row !== lostRows) this.#cache.keep(key, row);
+      },
+    });
   }
 
   prepare(table: TableName, key: Uint8Array, value: Uint8Array): Uint8Array {

@@ -148,7 +148,7 @@ export class StoreReader {
     const [start, end] = [keyString(first), keyString(keyAfter(last))];
     const reader = new StoreReader(this.#backend, this.#integrity, this.#blocks);
     reader.#layers = this.#layers.filter((layer) => hasKeysIn(layer, start, end));
-    reader.#nearby = this.#backend.nearby();
+    reader.#nearby = this.#backend.nearbyCached();
     return reader;
   }
 
