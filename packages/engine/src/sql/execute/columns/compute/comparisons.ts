@@ -36,7 +36,10 @@ function keepPassing(
 ): void {
   const { rows, count } = selection;
   let at = selection.isDense ? count & ~3 : 0;
-  let kept = keepDense(values, limit, outcomes, rows, at);
+  let kept =
+    values instanceof Int32Array
+      ? keepDenseIntegers(values, integersPassing(limit, outcomes), rows, at)
+      : keepDense(values, limit, outcomes, rows, at);
   for (; at + 4 <= count; at += 4) {
     const first = rows[at] ?? 0;
     const second = rows[at + 1] ?? 0;
@@ -61,7 +64,7 @@ function keepPassing(
 
 /** The same for the first `count` rows of a block, a multiple of four. Returns how many it has kept. */
 function keepDense(
-  values: ScaledNumbers["values"],
+  values: Float64Array,
   limit: number,
   outcomes: number,
   rows: Uint32Array,
@@ -73,6 +76,51 @@ function keepDense(
     const thirdAt = secondAt + passes(values[row + 1] ?? 0, limit, outcomes);
     const fourthAt = thirdAt + passes(values[row + 2] ?? 0, limit, outcomes);
     const next = fourthAt + passes(values[row + 3] ?? 0, limit, outcomes);
+    rows[kept] = row;
+    rows[secondAt] = row + 1;
+    rows[thirdAt] = row + 2;
+    rows[fourthAt] = row + 3;
+    kept = next;
+  }
+  return kept;
+}
+
+/** So many integers of 32 bits from `first` on. Behind the greatest comes the least, so those that differ from one are such a run, too. */
+interface IntegerRun {
+  readonly first: number;
+  readonly count: number;
+}
+
+const integers = { min: -(2 ** 31), end: 2 ** 31 } as const;
+
+function integersPassing(limit: number, outcomes: number): IntegerRun {
+  const clamp = (value: number): number => Math.min(integers.end, Math.max(integers.min, value));
+  const [equalFrom, greaterFrom] = [clamp(Math.ceil(limit)), clamp(Math.floor(limit) + 1)];
+  const count =
+    (outcomes & less ? equalFrom - integers.min : 0) +
+    (outcomes & equal ? greaterFrom - equalFrom : 0) +
+    (outcomes & greater ? integers.end - greaterFrom : 0);
+  if (outcomes & greater) return { first: outcomes & equal ? equalFrom : greaterFrom, count };
+  return { first: outcomes & less ? integers.min : equalFrom, count };
+}
+
+/** One comparison tells whether an integer is in a run, in a third of the time of `passes`. */
+function keepDenseIntegers(
+  values: Int32Array,
+  run: IntegerRun,
+  rows: Uint32Array,
+  count: number,
+): number {
+  if (run.count === 0) return 0;
+  // Both sides are shifted to be compared with signs.
+  const first = (run.first + integers.min) | 0;
+  const last = (run.count - 1 + integers.min) | 0;
+  let kept = 0;
+  for (let row = 0; row < count; row += 4) {
+    const secondAt = kept + +((((values[row] ?? 0) - first) | 0) <= last);
+    const thirdAt = secondAt + +((((values[row + 1] ?? 0) - first) | 0) <= last);
+    const fourthAt = thirdAt + +((((values[row + 2] ?? 0) - first) | 0) <= last);
+    const next = fourthAt + +((((values[row + 3] ?? 0) - first) | 0) <= last);
     rows[kept] = row;
     rows[secondAt] = row + 1;
     rows[thirdAt] = row + 2;
