@@ -278,6 +278,8 @@ export interface ScanChunk {
   readonly rows: readonly KeyValue[];
   /** The rows in columns; `rows` is empty then. */
   readonly block?: RowBlock;
+  /** The rows behind those of `block`; see `RowExtractor.followingMax`. */
+  readonly following?: readonly RowBlock[] | undefined;
   /** What the scan's task has made of the rows; `rows` is empty then. */
   readonly outcome?: TaskOutcome;
   /** The rest of the span, for the next scan; undefined when the scan is complete. */

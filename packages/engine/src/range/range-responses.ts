@@ -38,6 +38,8 @@ export interface ScanResponse extends SnapshotAnswer {
   readonly rows: readonly FoundRow[];
   /** The rows in columns; `rows` is empty then. */
   readonly block?: RowBlock;
+  /** The rows behind those of `block`; see `RowExtractor.followingMax`. */
+  readonly following?: readonly RowBlock[] | undefined;
   /** What the request's task has made of the rows; `rows` is empty then. */
   readonly outcome?: TaskOutcome;
   readonly rest: Span | undefined;
@@ -62,8 +64,11 @@ export interface FinishedTransaction {
   readonly outcome: TransactionOutcome;
 }
 
-export function rowCountOf(answer: Pick<ScanResponse, "rows" | "block" | "outcome">): number {
-  return answer.block?.rowCount ?? answer.outcome?.rowCount ?? answer.rows.length;
+export function rowCountOf(
+  answer: Pick<ScanResponse, "rows" | "block" | "following" | "outcome">,
+): number {
+  const count = answer.block?.rowCount ?? answer.outcome?.rowCount ?? answer.rows.length;
+  return answer.following?.reduce((sum, { rowCount }) => sum + rowCount, count) ?? count;
 }
 
 export interface FoundIntent {

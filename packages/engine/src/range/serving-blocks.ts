@@ -2,7 +2,7 @@ import { compareBytes, keyOf } from "#base/bytes.ts";
 import { isBefore, type Timestamp } from "#base/hlc.ts";
 import type { Span } from "#base/ids.ts";
 import type { RowExtractor } from "#storage/block-columns.ts";
-import type { BlockRequest, BlockResult } from "#storage/block-scan.ts";
+import type { BlockRequest, BlockResult, FollowingBlocks } from "#storage/block-scan.ts";
 import { isAmong, type TransactionId } from "#storage/intent.ts";
 import type { Store } from "#storage/store.ts";
 import { nameAfter, type WriteRun } from "#storage/write-run.ts";
@@ -70,7 +70,8 @@ export class ServingBlocks {
       if (found.kind !== "values") inTheWay = found;
       return found.kind === "values" ? found.values : undefined;
     };
-    const kept = this.#store.blocks.find({
+    const { blocks } = this.#store;
+    const kept = blocks.find({
       span,
       timestamp,
       uncertaintyLimit,
@@ -78,7 +79,12 @@ export class ServingBlocks {
       isCut,
       readAmongIntents,
     });
-    return kept === undefined ? inTheWay : answer(request, timestamp, kept);
+    if (kept === undefined) return inTheWay;
+    const { block, rest } = kept;
+    if (block.isKept !== true || rest === undefined || (extractor.followingMax ?? 0) === 0)
+      return answer(request, timestamp, kept);
+    const more = blocks.findFollowing(wanted, rest);
+    return answer(request, timestamp, { block, uncertain: undefined, ...more });
   }
 
   /** The intents of small transactions come and go. Blocks that ended at them would get ever smaller, so this makes one of the versions alone. */
@@ -198,9 +204,9 @@ function restFrom(start: Uint8Array, { end }: Span): Span | undefined {
 function answer(
   request: ScanRequest,
   timestamp: Timestamp,
-  { block, rest, uncertain }: BlockResult,
+  { block, following, rest, uncertain }: BlockResult & Partial<FollowingBlocks>,
 ): RangeResponse {
   if (uncertain !== undefined) return { kind: "uncertain", timestamp: uncertain.timestamp };
   const isCertain = request.timestamp === undefined;
-  return { kind: "rows", rows: [], block, rest, timestamp, isCertain };
+  return { kind: "rows", rows: [], block, following, rest, timestamp, isCertain };
 }

@@ -24,6 +24,8 @@ export interface RowExtractor {
   readonly isPartial?: boolean;
   /** Its columns are for this scan alone: it finds no kept block, and leaves none. */
   readonly isTransient?: boolean;
+  /** So many more blocks may come with one that is kept, if they are kept, too. A request takes longer than to filter a block. */
+  readonly followingMax?: number;
   /** Begins a block with the columns at these places of `names`. */
   begin(places: readonly number[]): BlockBuilder;
   /** A new column of pieces of two others, for the name at this place. */

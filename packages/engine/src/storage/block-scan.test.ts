@@ -9,7 +9,7 @@ import { SimRandom } from "#runtime/sim/sim-random.ts";
 import { simRuntime } from "#runtime/sim/sim-runtime.ts";
 import { sampledCount } from "#testing/sampled.ts";
 import { textExtractor, textsOf } from "#testing/text-extractor.ts";
-import type { BlockResult } from "./block-scan.ts";
+import type { BlockResult, FollowingBlocks } from "./block-scan.ts";
 import { MemoryStore, MemoryTables } from "./memory-store.ts";
 import { PackedReader } from "./packed-reader.ts";
 import type { StoreOptions } from "./store-options.ts";
@@ -48,6 +48,7 @@ class Twins {
   readonly random: SimRandom;
   /** Each batch at the time of its place, counted from 1. */
   readonly batches: Writes[] = [];
+  followingCount = 0;
 
   private constructor(clock: SimClock, store: Store, random: SimRandom) {
     this.clock = clock;
@@ -112,7 +113,7 @@ class Twins {
     const wanted = {
       timestamp: at(time),
       uncertaintyLimit: limit > time ? at(limit) : undefined,
-      extractor: { ...textExtractor(names), isPartial: random.chance(0.3) },
+      extractor: { ...textExtractor(names), isPartial: random.chance(0.3), followingMax: 3 },
       isCut: false,
     };
     const isUncertain = batches.slice(time, limit).flat().some(isInside);
@@ -139,10 +140,15 @@ class Twins {
         expect(part.block.rowCount).toBeLessThanOrEqual(
           3 * store.blocks.runWritesMax(wanted.extractor),
         );
-      const [keys = [], values = []] = part.block.columns.map(textsOf);
-      found.rowCount += part.block.rowCount;
-      found.rows.push(...keys.map((name, place) => `${name}=${values[place]}`));
-      ({ rest } = part);
+      const more: FollowingBlocks | undefined =
+        kept?.rest && store.blocks.findFollowing(request, kept.rest);
+      this.followingCount += more?.following.length ?? 0;
+      for (const { columns, rowCount } of [part.block, ...(more?.following ?? [])]) {
+        const [keys = [], values = []] = columns.map(textsOf);
+        found.rowCount += rowCount;
+        found.rows.push(...keys.map((name, place) => `${name}=${values[place]}`));
+      }
+      ({ rest } = more ?? part);
     }
     expect(isUncertain).toBe(false);
     expect(largest).toBeLessThanOrEqual(store.blocks.runWritesMax(wanted.extractor));
@@ -176,7 +182,7 @@ class Twins {
 }
 
 test("blocks and reads of many keys have what was written, in whatever runs, layers and packs it lies", async () => {
-  let packCount = 0;
+  let [packCount, followingCount] = [0, 0];
   for (let seed = 0; seed < sampledCount(24); seed++) {
     const tables = new MemoryTables();
     const options = {
@@ -197,9 +203,35 @@ test("blocks and reads of many keys have what was written, in whatever runs, lay
       twins.checkKeys();
     }
     packCount += tables.tables.pack.size;
+    followingCount += twins.followingCount;
   }
   expect(packCount).toBeGreaterThan(sampledCount(100));
+  expect(followingCount).toBeGreaterThan(sampledCount(24));
 }, 60_000);
+
+test("kept blocks follow each other up to one that differs from what the reader sees", async () => {
+  const twins = await Twins.open(1, new MemoryTables(), { blockRowsMax: 10 });
+  const { store, clock } = twins;
+  twins.apply(rewritten(0, 100, "value"), false);
+  await clock.run(store.flush());
+  const span = { start: keyOf("k"), end: keyOf("l") };
+  const requestOf = (time: number, names: readonly ("keys" | "values")[] = ["values"]) => ({
+    span,
+    timestamp: at(time),
+    extractor: { ...textExtractor(names), followingMax: 8 },
+    isCut: false,
+  });
+  const countFor = (request: ReturnType<typeof requestOf>) =>
+    store.blocks.findFollowing(request, span).following.length;
+  for (let rest: Span | undefined = span; rest !== undefined;) {
+    ({ rest } = store.blocks.scan({ ...requestOf(1), span: rest }));
+  }
+  expect([requestOf(1), requestOf(0), requestOf(1, ["keys"])].map(countFor)).toEqual([8, 0, 0]);
+  twins.apply(rewritten(65, 66, "newer"), false);
+  expect(countFor(requestOf(2))).toBe(6);
+  await clock.run(store.flush());
+  expect(countFor(requestOf(2))).toBe(6);
+});
 
 test("a kept block gives way when its rows have grown in number or in length", async () => {
   const twins = await Twins.open(1, new MemoryTables(), { blockRowsMax: 10 });

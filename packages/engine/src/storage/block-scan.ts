@@ -34,6 +34,10 @@ export interface BlockResult extends Pick<ScanResult, "rest" | "uncertain"> {
   readonly block: RowBlock;
 }
 
+export interface FollowingBlocks extends Pick<ScanResult, "rest"> {
+  readonly following: readonly RowBlock[];
+}
+
 export interface NewBlock extends Pick<KeptBlock, "endKey" | "newest" | "intentsOf" | "rowCount"> {
   readonly start: Uint8Array;
 }
@@ -102,6 +106,28 @@ export class BlockScans {
     const columns = extractor.names.map((name) => keptColumn(block, name).column);
     const rest = known.end === end ? undefined : { start: known.endKey, end: span.end };
     return { block: { rowCount: block.rowCount, columns, isKept }, rest, uncertain: undefined };
+  }
+
+  /** The blocks that follow each other from the start of the span on, as far as they are kept just as the reader sees them. */
+  findFollowing({ timestamp, extractor }: BlockRequest, span: Span): FollowingBlocks {
+    const { names, followingMax = 0 } = extractor;
+    const end = span.end === undefined ? undefined : keyString(span.end);
+    const readAt = halvesOf(timestamp);
+    const following: RowBlock[] = [];
+    let [name, key] = [keyString(span.start), span.start];
+    while (following.length < followingMax && name !== end) {
+      const block = this.#kept.find(name, end);
+      if (block === undefined || isAbove(block.newest, readAt)) break;
+      if (block.changed.size > 0 || !names.every((each) => block.columns.has(each))) break;
+      if (this.#reader.layers.some((layer) => hasKeysIn(layer, name, block.end))) break;
+      const keys = { start: key, end: block.endKey };
+      if (this.#intents.count > 0 && this.#intents.within(keys, 1, block.intentsOf).length > 0)
+        break;
+      const columns = names.map((each) => keptColumn(block, each).column);
+      following.push({ rowCount: block.rowCount, columns });
+      [name, key] = [block.end, block.endKey];
+    }
+    return { following, rest: name === end ? undefined : { start: key, end: span.end } };
   }
 
   /**

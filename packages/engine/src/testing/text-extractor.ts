@@ -37,7 +37,7 @@ export function textsOf(column: BlockColumn | undefined): readonly string[] {
   return (column as TextColumn | undefined)?.texts ?? [];
 }
 
-export const wholeRows = textExtractor(["keys", "values"]);
+export const wholeRows: RowExtractor = { ...textExtractor(["keys", "values"]), followingMax: 2 };
 
 /**
  * A task whose outcome is all rows. Given a byte, it gives up at a row whose key ends with that. Longer tasks are those of a
@@ -62,10 +62,12 @@ export const openWholeRowsTask: OpenScanTask = (task) => {
 export function rowsOf({
   rows,
   block,
+  following = [],
   outcome,
 }: {
   readonly rows: readonly ScanRow[];
   readonly block?: RowBlock | undefined;
+  readonly following?: readonly RowBlock[] | undefined;
   readonly outcome?: TaskOutcome | undefined;
 }): readonly ScanRow[] {
   if (outcome !== undefined) {
@@ -73,8 +75,10 @@ export function rowsOf({
     return pairs.map(rowOf);
   }
   if (block === undefined) return rows;
-  const [keys, values] = block.columns.map(textsOf);
-  return (keys ?? []).map((key, at) => rowOf([key, values?.[at] ?? ""]));
+  return [block, ...following].flatMap(({ columns }) => {
+    const [keys, values] = columns.map(textsOf);
+    return (keys ?? []).map((key, at) => rowOf([key, values?.[at] ?? ""]));
+  });
 }
 
 function rowOf([key, value]: readonly [string, string]): ScanRow {

@@ -1,5 +1,5 @@
 import type { Span } from "#base/ids.ts";
-import type { ScanChunk, ScanOptions, SpanPart } from "#kv/api.ts";
+import { rowCountOf, type ScanChunk, type ScanOptions, type SpanPart } from "#kv/api.ts";
 import { KeptBytes } from "./kept-bytes.ts";
 import type { StatementRun } from "./statement-run.ts";
 
@@ -109,7 +109,7 @@ class PartReader {
   async #read(rest: Span): Promise<void> {
     try {
       const chunk = await this.#chunks.read(rest);
-      let bytes = entryBytes * (1 + (chunk.block?.rowCount ?? 0));
+      let bytes = entryBytes * (1 + (chunk.block === undefined ? 0 : rowCountOf(chunk)));
       bytes += chunk.outcome?.bytes.length ?? 0;
       for (const { key, value } of chunk.rows) bytes += entryBytes + key.length + value.length;
       this.#rest = chunk.rest;

@@ -21,6 +21,7 @@ import { TableColumns } from "./table-columns.ts";
 const spanRowsMin = 256;
 /** After a run with so few, this many go by rows before one tries columns again. */
 const rowRunsMax = 32;
+const followingMax = 15;
 
 /**
  * Reads a table in columns: all of it, or one span of an index. The node keeps those of its own ranges for later
@@ -47,7 +48,8 @@ export class ColumnScan {
     this.plan = plan;
     this.#whole = prefixSpan(codec.primary.prefix);
     this.#ranges = span?.ranges;
-    this.columns = new TableColumns(codec, (span ?? plan).columnIds, span !== undefined);
+    const extracting = { isPartial: span !== undefined, followingMax };
+    this.columns = new TableColumns(codec, (span ?? plan).columnIds, extracting);
     this.#tasks = new TaskMaker(plan);
     this.#filter = filter;
     this.#reading = reading;
@@ -154,21 +156,27 @@ export class ColumnScan {
       const outcome = chunk.outcome && decodeOutcome(chunk.outcome.bytes);
       reads.rows += rowCount;
       rowsRead += rowCount;
-      if (outcome !== undefined && lazy.isGrouping) {
+      if (outcome !== undefined) {
         noteRowsRemoved(run, plan, rowCount - outcome.passedCount);
-        if (outcome.passedCount > 0) yield outcome;
-      } else {
-        const block = outcome ? columns.blockOfRows(outcome.rows) : columns.blockOf(chunk);
-        selection.takeAll(block.rowCount);
-        const filtering = outcome ? undefined : this.#filter?.(block, selection, frame);
-        if (filtering !== undefined) await filtering;
-        noteRowsRemoved(run, plan, rowCount - selection.count);
-        if (selection.count > 0) yield { block, selection };
+        if (outcome.passedCount > 0) yield lazy.isGrouping ? outcome : this.#rowsOf(outcome);
+        await pacer.pace();
+        continue;
       }
-      const pause = pacer.pace();
-      if (pause !== undefined) await pause;
+      for (const block of columns.blocksOf(chunk)) {
+        selection.takeAll(block.rowCount);
+        const filtering = this.#filter?.(block, selection, frame);
+        if (filtering !== undefined) await filtering;
+        noteRowsRemoved(run, plan, block.rowCount - selection.count);
+        if (selection.count > 0) yield { block, selection };
+        const pause = pacer.pace();
+        if (pause !== undefined) await pause;
+      }
     }
     if (!isWhole && rowsRead < spanRowsMin) this.#rowRunsLeft = rowRunsMax;
+  }
+
+  #rowsOf({ rows }: Outcome): SelectedRows {
+    return { block: this.columns.blockOfRows(rows), selection: Selection.ofAll(rows.length) };
   }
 }
 

@@ -36,11 +36,17 @@ import { StoredBuilder } from "./stored-builder.ts";
 export class TableColumns implements RowExtractor {
   readonly names: readonly string[];
   readonly isPartial: boolean;
+  readonly followingMax: number;
   readonly #columns: readonly StoredColumn[];
   readonly #keyColumns: readonly ReadableColumn[];
   readonly #keyOffset: number;
 
-  constructor(codec: TableCodec, columnIds: readonly number[], isPartial = false) {
+  constructor(
+    codec: TableCodec,
+    columnIds: readonly number[],
+    { isPartial = false, followingMax = 0 } = {},
+  ) {
+    this.followingMax = followingMax;
     this.isPartial = isPartial;
     this.#columns = columnIds.map((id) => codec.storedColumn(id));
     this.#keyColumns = codec.primary.readableColumns;
@@ -64,7 +70,13 @@ export class TableColumns implements RowExtractor {
     return compressed(column as BuiltColumn | CompressedColumn);
   }
 
-  /** The rows of a chunk in columns, however they came. */
+  /** The rows of a chunk in columns, however they came. Compressed ones are expanded when their turn comes. */
+  *blocksOf(chunk: ScanChunk): Generator<ColumnBlock> {
+    yield this.blockOf(chunk);
+    for (const block of chunk.following ?? []) yield asColumnBlock(block);
+  }
+
+  /** Without the following blocks. */
   blockOf({ rows, block }: ScanChunk): ColumnBlock {
     if (block !== undefined) return asColumnBlock(block);
     const builder = this.begin([...this.names.keys()]);
