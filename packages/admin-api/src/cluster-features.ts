@@ -233,6 +233,12 @@ const clusterFeatures: readonly ClusterFeature[] = [
     sentence:
       "Sessions keep their advisory locks when a leaseholder dies, and nothing commits on a lock that was lost.",
   },
+  {
+    clusterVersion: 21,
+    name: "Quicker writes through any node",
+    sentence:
+      "A statement that changes one row takes one round trip to its leaseholder instead of two.",
+  },
 ];
 
 /** What comes with raising a cluster from one version to another. */

@@ -35,11 +35,12 @@ import { version, type Release } from "./version.ts";
  * - 18: such a look also finds changed keys, and can lock the first free ones.
  * - 19: a table can be locked with a grace for its open writers.
  * - 20: the holder of an advisory lock confirms it, and reclaims it from a new leaseholder. A commit names row locks that must still stand.
+ * - 21: a commit says that it rests on a row which its node has guessed.
  *
  * For a change of a format or message, add a version here, write the new form only where the cluster has reached it, tell
  * operators of it in admin-api's cluster-features.ts, and write its golden file (testing/golden/README.md).
  */
-export const clusterVersionNewest = 20;
+export const clusterVersionNewest = 21;
 
 /** Of the descriptions of tables, in a new cluster. Clusters of before are migrated to it (sql/session/metadata-migrations.ts). */
 export const metadataVersionNewest = 2;

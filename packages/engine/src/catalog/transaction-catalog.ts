@@ -191,6 +191,11 @@ export class TransactionCatalog {
     return holds;
   }
 
+  /** After `presumes`: a guess at the key, from a time that the promise covers. Call `confirm` then, too. */
+  guess(key: Uint8Array): ReturnType<KvTransaction["guess"]> {
+    return this.#promise && this.#transaction.guess(key, this.#promise.changedAt);
+  }
+
   /** Returns true if the promise verifies the catalog. Otherwise its version must be read. */
   confirm(): boolean {
     const promise = this.#promise;

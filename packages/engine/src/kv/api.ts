@@ -337,6 +337,16 @@ export interface KvTransaction {
     keys: readonly Uint8Array[],
     options?: ReadOptions,
   ): readonly (Uint8Array | undefined)[] | undefined;
+  /**
+   * In place of a first read that would go to another node: what the replica here has for the key, which may be out of date. The snapshot
+   * is then in the past, though not before `notBefore`. Undefined, without any effect, if there is no guess to be had.
+   *
+   * The commit gets 40001 unless the guess was right and something is written. Until then, nothing that follows from it may be shown,
+   * not even an error.
+   */
+  guess(key: Uint8Array, notBefore: Timestamp): readonly [Uint8Array | undefined] | undefined;
+  /** False again once it has committed. */
+  readonly hasGuessed: boolean;
   scan(span: Span, options?: ScanOptions): Promise<ScanChunk>;
   /** Is to `scan` what getManyNow is to getMany. Its chunk may be without rows although there is a rest. */
   scanNow(span: Span, options: ShortScanOptions): ScanChunk | undefined;

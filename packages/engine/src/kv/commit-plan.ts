@@ -18,6 +18,7 @@ import type { IntentResolver } from "./intent-resolver.ts";
 import type { CommitFence } from "./lock-options.ts";
 import type { LockWaits } from "./lock-waits.ts";
 import type { Router } from "./router.ts";
+import type { RowGuesses } from "./row-guesses.ts";
 import type { OwnPast } from "./own-past.ts";
 import type { QuietSpans } from "./quiet-spans.ts";
 import type { Targets } from "./targets.ts";
@@ -32,6 +33,7 @@ export interface TransactionNode {
   readonly promises: QuietSpans;
   readonly past: OwnPast;
   readonly furtherReads: FurtherReads;
+  readonly guesses: RowGuesses;
   /** Counters of scans: chunks that were used, and rows that were dropped and read again. */
   readonly scans: { chunks: number; duplicateRows: number };
   /** Learns of scans, to which clearing intents gives way. */
@@ -105,6 +107,8 @@ export interface CommitPlan {
   readonly held: readonly HeldLock[] | undefined;
   /** 40001 unless these of them do. */
   readonly requireHeld: (held: readonly HeldLock[]) => Promise<void> | undefined;
+  /** As in CommitRequest. */
+  readonly restsOnGuess?: true | undefined;
   /** No way commits at a timestamp beyond it. */
   readonly fence: CommitFence | undefined;
   /** The same checks, with a promise that has just begun, where one can be had. */

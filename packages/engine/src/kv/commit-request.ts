@@ -97,6 +97,7 @@ function unfencedRequest(plan: CommitPlan, local: LocalParts | undefined): Commi
     dependencies: local?.dependencies,
     paged: plan.paged,
     held: plan.held,
+    restsOnGuess: plan.restsOnGuess,
   };
 }
 

@@ -35,6 +35,7 @@ import { retryTransaction } from "./retry-transaction.ts";
 import { Router } from "./router.ts";
 import { RemoteRequestLog } from "./remote-request-log.ts";
 import { QuietSpans } from "./quiet-spans.ts";
+import { RowGuesses } from "./row-guesses.ts";
 import { ScanTasks } from "./scan-tasks.ts";
 import { Targets, type HeartbeatFeed, type TargetAddress } from "./targets.ts";
 import { Transaction } from "./transaction.ts";
@@ -129,6 +130,7 @@ export class DistributedKv implements KvClient {
       promises: this.#promises,
       past,
       furtherReads,
+      guesses: new RowGuesses(runtime.metrics, this.#router, knobs),
       pace,
       clockPoll: new ClockPoll({ ...options, self }),
       scans: this.#scans,

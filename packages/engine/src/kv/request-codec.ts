@@ -380,25 +380,32 @@ function spansBytes(spans: readonly Span[]): number {
 }
 
 /** Before cluster version 20, the flags were `isRepeated` alone. */
-const attemptFlags = { isRepeated: 1, hasHeld: 2 } as const;
+const attemptFlags = { isRepeated: 1, hasHeld: 2, restsOnGuess: 4 } as const;
 
-function writeAttempt(writer: ByteWriter, { isRepeated, held }: CommitRequest): void {
-  writer.u8((isRepeated ? attemptFlags.isRepeated : 0) | (held ? attemptFlags.hasHeld : 0));
+function writeAttempt(writer: ByteWriter, { isRepeated, held, restsOnGuess }: CommitRequest): void {
+  writer.u8(
+    (isRepeated ? attemptFlags.isRepeated : 0) |
+      (held ? attemptFlags.hasHeld : 0) |
+      (restsOnGuess ? attemptFlags.restsOnGuess : 0),
+  );
   if (held === undefined) return;
   writer.varint(held.length);
   for (const { key, sinceMs } of held) writer.bytes(key).varint(sinceMs);
 }
 
-function readAttempt(reader: ByteReader): Pick<CommitRequest, "isRepeated" | "held"> {
+function readAttempt(
+  reader: ByteReader,
+): Pick<CommitRequest, "isRepeated" | "held" | "restsOnGuess"> {
   const flags = reader.u8();
-  if (flags > (attemptFlags.isRepeated | attemptFlags.hasHeld))
+  if (flags > (attemptFlags.isRepeated | attemptFlags.hasHeld | attemptFlags.restsOnGuess))
     throw new MalformedBytes("flags of a commit");
   const isRepeated = (flags & attemptFlags.isRepeated) !== 0;
-  if ((flags & attemptFlags.hasHeld) === 0) return { isRepeated };
+  const restsOnGuess = (flags & attemptFlags.restsOnGuess) === 0 ? undefined : true;
+  if ((flags & attemptFlags.hasHeld) === 0) return { isRepeated, restsOnGuess };
   const held: HeldLock[] = [];
   for (let count = reader.varint(); count > 0; count--)
     held.push({ key: reader.bytes(), sinceMs: reader.varint() });
-  return { isRepeated, held };
+  return { isRepeated, held, restsOnGuess };
 }
 
 function writeExpected(writer: ByteWriter, expected: readonly Expectation[]): void {

@@ -111,6 +111,7 @@ export class TransactionCommit {
       guard,
       held: held?.length === 0 ? undefined : held,
       requireHeld: (some) => explicit?.require(some, signal),
+      restsOnGuess: seen.snapshot.guessed && true,
       fence,
       renewBasis: async () => {
         if (fence !== undefined) await fence.extend(signal);

@@ -33,6 +33,7 @@ import { firstOf, isMoved, partsInOrder } from "./over-ranges.ts";
 import { columnsBeforeOwnWrites, rowsAmongOwnWrites, withOwnWrites } from "./own-writes.ts";
 import { firstChunkWithRows, joinRest, withOwnRest } from "./scan-rest.ts";
 import type { Moved, RangeAnswer, Router } from "./router.ts";
+import type { RowGuess } from "./row-guesses.ts";
 import type { SearchTime } from "./search-time.ts";
 import { SnapshotChoice } from "./snapshot-choice.ts";
 import { SnapshotTime } from "./snapshot-time.ts";
@@ -77,6 +78,8 @@ export class TransactionSnapshot {
   readonly #reads: TransactionReads;
   readonly #ignored = new IgnoredTransactions();
   readonly #closed: ClosedRanges;
+  /** Its first read, if that was a guess which no commit has proved right. */
+  guessed: RowGuess | undefined;
   scannedRowCount = 0;
   readonly remoteReads = { count: 0, bytes: 0 };
 
@@ -251,6 +254,26 @@ export class TransactionSnapshot {
     if (this.choice.outlivesPromise(answer.timestamp)) return undefined;
     this.choice.adopt(location, answer);
     return answer.values;
+  }
+
+  /** See KvTransaction. Later reads find all that is above the snapshot uncertain, so only this one may be out of date. */
+  guess(key: Uint8Array, notBefore: Timestamp): readonly [Uint8Array | undefined] | undefined {
+    const isFirst = this.timestamp === undefined && this.guessed === undefined;
+    if (!isFirst || this.choice.moving !== undefined || this.#reads.watched.hasPromise)
+      return undefined;
+    const guess = (this.guessed = this.#node.guesses.make(key, notBefore));
+    if (guess === undefined) return undefined;
+    this.#time.choose(guess.timestamp, undefined);
+    this.#reads.addKeys([key]);
+    // The other levels check only what is written.
+    if ((this.#options.isolation ?? "serializable") !== "serializable")
+      this.watch({ start: key, end: keyAfter(key) });
+    return [guess.value];
+  }
+
+  endGuess(isCommitted: boolean): void {
+    if (this.guessed !== undefined) this.#node.guesses.ended(this.guessed, isCommitted);
+    if (isCommitted) this.guessed = undefined;
   }
 
   /** If this is the first read, it may start again at another snapshot, because nobody has seen this one. */

@@ -171,6 +171,15 @@ export class Transaction implements KvTransaction {
     return this.#snapshot.getNow(keys, options);
   }
 
+  guess(key: Uint8Array, notBefore: Timestamp): readonly [Uint8Array | undefined] | undefined {
+    this.#expectWritable("write");
+    return this.writeCount === 0 ? this.#snapshot.guess(key, notBefore) : undefined;
+  }
+
+  get hasGuessed(): boolean {
+    return this.#snapshot.guessed !== undefined;
+  }
+
   async scan(span: Span, options?: ScanOptions): Promise<ScanChunk> {
     this.#expectOpen();
     if (this.#unsettled?.isSettledIn(span) === false) await this.settle();
@@ -441,6 +450,8 @@ export class Transaction implements KvTransaction {
     this.#expectOpen();
     if (this.writeCount === 0) {
       this.#finish();
+      const { guessed, choice } = this.#snapshot;
+      if (guessed) throw choice.conflict({ key: guessed.key, timestamp: undefined, other: "" });
       return { kind: "committed", timestamp: this.#snapshot.timestamp ?? this.startTimestamp };
     }
     this.#state = "committing";
@@ -457,6 +468,7 @@ export class Transaction implements KvTransaction {
       switch (result.kind) {
         case "committed":
           written = commit.planned;
+          this.#snapshot.endGuess(true);
           if (!changesSchema) resting = this.#node.pace.restAfter(size, signal);
           return result;
         case "keyExists":
@@ -508,6 +520,7 @@ export class Transaction implements KvTransaction {
     this.#buffer.close();
     for (const spool of this.#spools ?? []) spool.discard();
     this.#locks?.release(written);
+    this.#snapshot.endGuess(false);
   }
 
   #expectOpen(): void {

@@ -43,6 +43,10 @@ export class WatchedSpans {
     return isUntracked;
   }
 
+  get hasPromise(): boolean {
+    return this.#relied !== undefined;
+  }
+
   relyOn(promise: QuietSpan): void {
     this.#relied = promise;
   }

@@ -117,7 +117,7 @@ test("a node starts on an empty folder, tells its health, stops on SIGTERM and s
     await expect.poll(async () => (await get("/ready")).status, { timeout: 5_000 }).toBe(200);
     expect(await (await get("/live")).text()).toBe("live\n");
     expect(await (await get("/state")).text()).toMatch(
-      /^state=Ready\ndetail=node 1 of cluster .* \(version=1\.4\.0 commit=9a5605c cluster_version=20\)\n$/,
+      /^state=Ready\ndetail=node 1 of cluster .* \(version=1\.4\.0 commit=9a5605c cluster_version=21\)\n$/,
     );
     expect(await (await get("/metrics")).text()).toContain(
       'build_info{version="1.4.0",commit="9a5605c"} 1\n',
@@ -313,7 +313,7 @@ test("a release that cannot serve the folder ends with 2, names the one that can
   const refused = await start([`--data-dir=${data}`], {}, [], older);
   expect(await refused.exited).toBe(2);
   expect(refused.errors()).toBe(
-    "holo-fusion: the data folder needs release 1.4.0: it is at cluster version 20, and release 1.3.0 serves versions up to 1. Nothing was changed. Start release 1.4.0, or one after it; an upgrade that was finalised cannot be taken back\n",
+    "holo-fusion: the data folder needs release 1.4.0: it is at cluster version 21, and release 1.3.0 serves versions up to 1. Nothing was changed. Start release 1.4.0, or one after it; an upgrade that was finalised cannot be taken back\n",
   );
   expect(content()).toEqual(before);
 });

@@ -59,9 +59,9 @@ export class Output {
     this.#pieceBytes = flushBytes;
   }
 
-  /** The running call may well have to be retried, so more of its rows wait for its end. */
-  holdBack(): void {
-    if (!this.#hasCallFlushed) this.#pieceBytes = heldBackBytes;
+  /** The running call may well have to be retried, so more of its rows wait for its end, or all of them. */
+  holdBack(extent?: "all"): void {
+    if (!this.#hasCallFlushed) this.#pieceBytes = extent === "all" ? Infinity : heldBackBytes;
   }
 
   /** What Bind says follows. */

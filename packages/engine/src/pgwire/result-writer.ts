@@ -62,8 +62,8 @@ export class ResultWriter implements ResultSink {
     return this.#output.hasCallFlushed;
   }
 
-  holdBack(): void {
-    this.#output.holdBack();
+  holdBack(extent?: "all"): void {
+    this.#output.holdBack(extent);
   }
 
   restart(): void {

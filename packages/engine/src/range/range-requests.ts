@@ -88,6 +88,11 @@ export interface GetRequest extends SnapshotRead {
   readonly kind: "get";
   readonly keys: readonly Uint8Array[];
   /**
+   * With `mayFollow`, for one key and without a timestamp: the replica answers with the newest version that it has, and the latest
+   * time at which that is sure to be the key's. Not sent to others either.
+   */
+  readonly isGuess?: boolean;
+  /**
    * The caller can continue where a shortened answer stopped. Without this flag, it would take values left
    * out for missing keys.
    */
@@ -212,6 +217,8 @@ export interface CommitRequest {
   readonly paged?: PagedWrites | undefined;
   /** From cluster version 20 on. It is `tooLate` unless the transaction still holds these locks on this node. */
   readonly held?: readonly HeldLock[] | undefined;
+  /** From cluster version 21 on. A conflict only says that its node's replica was behind, so none is counted or shown. */
+  readonly restsOnGuess?: true | undefined;
   /** From cluster version 11 on. The first of the writes is the anchor key, and all intents are below `startTimestamp`. */
   readonly decides?: Decision | undefined;
 }

@@ -152,7 +152,10 @@ export class ServingCommits {
   ): WriteBatch | RangeResponse {
     const range = this.#range;
     if (verdict !== undefined) {
-      const response = range.refuse(verdict, { id: request.tag, label: request.label });
+      const response: RangeResponse =
+        verdict.kind === "conflict" && request.restsOnGuess === true
+          ? { kind: "conflict", key: verdict.key, timestamp: verdict.timestamp, other: "" }
+          : range.refuse(verdict, { id: request.tag, label: request.label });
       // Remember only final answers. Intents disappear and leases return, and then the same commit may
       // succeed.
       if (response.kind === "keyExists" || response.kind === "conflict") {

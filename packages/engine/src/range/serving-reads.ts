@@ -82,6 +82,8 @@ export class ServingReads {
     const range = this.#range;
     const { hlc } = range.node;
     if (request.mayFollow === true) {
+      if (request.kind === "get" && request.isGuess === true)
+        return this.#guess(request) ?? range.notLeaseholder();
       const followed = this.#follow(request);
       if (followed !== undefined) return followed;
     }
@@ -254,7 +256,7 @@ export class ServingReads {
     if (!this.#isInside(request)) return undefined;
     const tooOld = range.tooOld(timestamp);
     if (tooOld !== undefined) return tooOld;
-    const answer = this.#evaluateIntact(request, timestamp);
+    const answer = unlessDamaged(() => this.#evaluate(request, timestamp, this.#asFollower));
     // The leaseholder may know more of the intents.
     if (answer === undefined || answer.kind === "intents") return undefined;
     range.count("reads");
@@ -262,14 +264,22 @@ export class ServingReads {
     return answer;
   }
 
-  /** Undefined if a row is damaged here, which the store has reported. Other replicas have it as it was. */
-  #evaluateIntact(request: GetRequest | ScanRequest, timestamp: Timestamp) {
-    try {
-      return this.#evaluate(request, timestamp, this.#asFollower);
-    } catch (error) {
-      if (isSqlError(error) && error.condition === "data_corrupted") return undefined;
-      throw error;
-    }
+  /**
+   * A key's versions are applied in the order of their timestamps, and all up to the closed time are here, unless they are still
+   * intents. So the newest one here is the key's at the later of its own time and that.
+   */
+  #guess({ keys: [key] }: GetRequest): RangeResponse | undefined {
+    const range = this.#range;
+    const { store } = range.node;
+    const { closedTimestamp, isClosed } = range.replica;
+    if (key === undefined || isClosed || !isBefore(zeroTimestamp, closedTimestamp))
+      return undefined;
+    if (!range.holdsKey(key) || store.intentAt(key) !== undefined) return undefined;
+    return unlessDamaged(() => {
+      const version = store.newest(key);
+      const timestamp = laterTimestamp(closedTimestamp, version?.timestamp ?? zeroTimestamp);
+      return { kind: "values", values: [version?.value], timestamp, isCertain: false };
+    });
   }
 
   /**
@@ -324,6 +334,16 @@ export class ServingReads {
     await writer.released();
     if (signal?.aborted === true) return { kind: "busy", reason: "deadline" };
     return this.read(request, signal, chosen);
+  }
+}
+
+/** Undefined if a row is damaged here, which the store has reported. Other replicas have it as it was. */
+function unlessDamaged(read: () => RangeResponse): RangeResponse | undefined {
+  try {
+    return read();
+  } catch (error) {
+    if (isSqlError(error) && error.condition === "data_corrupted") return undefined;
+    throw error;
   }
 }
 

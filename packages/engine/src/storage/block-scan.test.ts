@@ -9,7 +9,7 @@ import { SimRandom } from "#runtime/sim/sim-random.ts";
 import { simRuntime } from "#runtime/sim/sim-runtime.ts";
 import { sampledCount } from "#testing/sampled.ts";
 import { textExtractor, textsOf } from "#testing/text-extractor.ts";
-import type { BlockResult, FollowingBlocks } from "./block-scan.ts";
+import type { BlockRequest, BlockResult, FollowingBlocks } from "./block-scan.ts";
 import { MemoryStore, MemoryTables } from "./memory-store.ts";
 import { PackedReader } from "./packed-reader.ts";
 import type { StoreOptions } from "./store-options.ts";
@@ -124,7 +124,7 @@ class Twins {
       let rest: Span | undefined = { start: keyOf(start), end: keyOf(end) };
       rest !== undefined;
     ) {
-      const request = { ...wanted, span: rest };
+      const request: BlockRequest = { ...wanted, span: rest };
       const from = keyString(rest.start);
       const runs = laid.flatMap((run) => run.slice(run.from(from)) ?? []);
       const kept: BlockResult | undefined =

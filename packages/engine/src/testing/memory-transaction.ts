@@ -138,6 +138,13 @@ export class MemoryTransaction implements KvTransaction, LockOwner {
   /** Whatever has to wait counts as asked of another node. */
   readonly remoteReads = { count: 0, bytes: 0 };
 
+  /** There are no replicas. */
+  readonly hasGuessed = false;
+
+  guess(): undefined {
+    return undefined;
+  }
+
   /** All writes stay in memory. */
   makeRoom(): undefined {
     return undefined;

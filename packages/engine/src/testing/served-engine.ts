@@ -1,24 +1,30 @@
 import { serialize } from "pg-protocol";
 import { defaultKnobValues, type KnobValues } from "#base/knobs.ts";
+import type { KvClient } from "#kv/api.ts";
 import { PasswordAuthenticator } from "#pgwire/authentication.ts";
 import { PgServer } from "#pgwire/server.ts";
-import { simRuntime } from "#runtime/sim/sim-runtime.ts";
+import { simRuntime, type SimRuntime } from "#runtime/sim/sim-runtime.ts";
 import type { SimTime } from "#runtime/sim/sim-time.ts";
 import { createSessionFactory } from "#sql/session/session-factory.ts";
 import { MemoryKv } from "./memory-kv.ts";
 import { WireClient } from "./wire-client.ts";
 
-/** The SQL engine over a store in memory, behind its wire protocol. */
+/** The SQL engine over a store in memory or a simulated node, behind its wire protocol. */
 export interface ServedEngine {
   readonly time: SimTime;
   readonly server: PgServer;
   connect(parameters?: Readonly<Record<string, string>>): Promise<WireClient>;
 }
 
-export async function serveEngine(knobs: Partial<KnobValues> = {}): Promise<ServedEngine> {
-  const runtime = simRuntime(3);
-  const sessions = await createSessionFactory({
+export async function serveEngine(
+  knobs: Partial<KnobValues> = {},
+  { runtime, kv }: { readonly runtime: SimRuntime; readonly kv: KvClient } = {
+    runtime: simRuntime(3),
     kv: new MemoryKv(),
+  },
+): Promise<ServedEngine> {
+  const sessions = await createSessionFactory({
+    kv,
     runtime,
     nodeId: 1,
     version: "0.0.0",

@@ -1,5 +1,7 @@
+import { zeroTimestamp } from "#base/hlc.ts";
 import type { Isolation, KvTransaction, LockStrength } from "#kv/api.ts";
 import type { KeyName, LockedKeyRecord, ReadRecord, Value } from "./kv-history.ts";
+import { encodeKey } from "./sim-store-history.ts";
 
 /** What is known of a transaction while it runs. */
 export class Recorder {
@@ -38,6 +40,16 @@ export class Recorder {
     if (readTimestamp === undefined || (known !== undefined && mayChange >= known.mayChange))
       return;
     this.locked.set(key, { since: readTimestamp, mayChange });
+  }
+
+  /** A guess that commits has stayed as it was, as if its key had been locked. */
+  guess(transaction: KvTransaction, key: KeyName, isWritten: boolean): void {
+    const guess = transaction.guess(encodeKey(key), zeroTimestamp);
+    if (guess === undefined) return;
+    const value = guess[0] && Buffer.from(guess[0]).toString();
+    this.reads.push({ kind: "get", key, value, own: this.own() });
+    this.lock(key, "update", transaction);
+    if (isWritten) transaction.put(encodeKey(key), this.nextValue(key));
   }
 
   own(): ReadonlyMap<KeyName, Value> {

@@ -129,6 +129,7 @@ class SimRun {
       burstShare: locks ? new SimRandom(seed, "bursts").pick([0, 0.3]) : 0,
       spillShare: new SimRandom(seed, "spill").pick([0, 0, 0.2]),
       wideShare: this.#wideShare,
+      guessShare: new SimRandom(seed, "guesses").pick([0, 0.4]),
       aheadShare: new SimRandom(seed, "ahead").pick([0, 0.05, 0.2]),
     });
     const losesFolder = failsDisks && new SimRandom(seed, "lost folder").chance(0.3);

@@ -27,6 +27,8 @@ export interface WorkloadOptions {
   readonly spillShare?: number;
   /** How many transactions begin by reading several keys and changing most of them, as a fraction. */
   readonly wideShare?: number;
+  /** How many transactions begin with a guess, where their node has one, as a fraction. */
+  readonly guessShare?: number;
 }
 
 /** A node that took this long over one step, with nothing wrong with it, has hung. */
@@ -190,6 +192,9 @@ export class SimWorkload {
       };
       const options = { label: `transaction ${number}`, isolation, ...spill };
       transaction = kv.begin(options);
+      const { guessShare = 0 } = this.#options;
+      if (guessShare > 0 && random.chance(guessShare))
+        record.guess(transaction, this.#pickKey(random), random.chance(0.8));
       const polling = number % 3 === 0 ? transaction.endUncertainty() : undefined;
       if (polling !== undefined) await this.#wait(node, polling);
       const isWide = wideShare > 0 && random.chance(wideShare);
@@ -529,7 +534,7 @@ export class SimWorkload {
       startedAtMs,
       endedAtMs: outcome.kind === "unknown" ? Infinity : nowMs,
       readTimestamp: transaction?.readTimestamp,
-      isOfThePast,
+      isOfThePast: isOfThePast || transaction?.hasGuessed === true,
       isolation,
       locked,
       reads:

@@ -30,6 +30,11 @@ export function isVolatilePlan(plan: QueryPlan): boolean {
       if ("fn" in call && call.fn?.volatility === "volatile") return true;
     }
   }
+  return hasVolatileParts(plan);
+}
+
+/** The same, apart from what the node itself does. */
+export function hasVolatileParts(plan: QueryPlan): boolean {
   let found = false;
   mapOwnExpressions(plan, (expression) => {
     if (isVolatile(expression)) found = true;

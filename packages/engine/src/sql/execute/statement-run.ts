@@ -235,6 +235,8 @@ export class StatementRun {
   readWatcher: ReadWatcher | undefined;
   /** After a conflict it is run again in the same transaction, which keeps its locks. */
   mayStartAgain = false;
+  /** Its first read may be `KvTransaction.guess`. */
+  mayGuess = false;
   /** By operator. Each such run hands it on to the next. */
   earlierPasses: Map<object, EarlierPasses> | undefined;
   /** It is such a run under READ COMMITTED, and the statement `locksRowsByOwnValues`. */
@@ -407,7 +409,9 @@ export class StatementRun {
   getNow(key: Uint8Array, options?: ReadOptions): Values | undefined {
     if (this.catalog.isVerified) return this.transaction.getManyNow([key], options);
     if (this.catalog.presumes(key)) {
-      const values = this.transaction.getManyNow([key], options);
+      const values =
+        this.transaction.getManyNow([key], options) ??
+        (this.mayGuess ? this.catalog.guess(key) : undefined);
       return values === undefined || !this.catalog.confirm() ? undefined : values;
     }
     const values = this.transaction.getManyNow([versionKey, key], options);

@@ -1,12 +1,14 @@
 import { UncheckedKeys } from "#sql/execute/foreign-keys/enforce.ts";
 import { JobInTheWay } from "#sql/execute/rewrite/rewrite-by-job.ts";
 import type { CommitOutcome } from "#kv/api.ts";
+import { isConflict } from "#kv/commit-errors.ts";
 import { attemptStart } from "#kv/retry-transaction.ts";
 import type { SystemTime } from "#sql/parse/system-time.ts";
 import { commitChecked } from "./deferred-checks.ts";
 import { markEffects, rewindEffects } from "./lasting-effects.ts";
 import { complete } from "./notices.ts";
 import type { ResultSink } from "./protocol.ts";
+import { mayComeFromSchema } from "./query-execution.ts";
 import { waitForTable } from "./schema-jobs/wait-for-table.ts";
 import { lockSchema } from "./schema-lock.ts";
 import type { SessionState } from "./session-state.ts";
@@ -84,7 +86,10 @@ async function attempt(
       if (transaction?.job !== undefined && (await transaction.job.hasSucceeded())) {
         return complete(state, sink, transaction.job.command);
       }
-      if (error instanceof UncheckedKeys) {
+      if (
+        error instanceof UncheckedKeys ||
+        (!sink.hasFlushed && mayComeFromGuess(error, transaction))
+      ) {
         mayInsertBlind = false;
         sink.restart();
         continue;
@@ -104,6 +109,11 @@ async function attempt(
     sink.restart();
     await state.slot.releaseWhile("time", runtime.clock.sleep(pauseMs, state.signal));
   }
+}
+
+/** Any error but one of the circumstances may tell of a row as it no longer is. */
+function mayComeFromGuess(error: unknown, transaction: SqlTransaction | undefined): boolean {
+  return transaction?.kv.hasGuessed === true && (isConflict(error) || mayComeFromSchema(error));
 }
 
 /** Commits the open transaction if it is not a block. `mayInsertBlind`: the commit may find that a key exists. */

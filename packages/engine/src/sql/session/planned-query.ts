@@ -10,7 +10,7 @@ import { parametersOf } from "#sql/bind/parameter-values.ts";
 import { mapOwnExpressions } from "#sql/bind/plan-walk.ts";
 import type { BoundStatement, QueryStatement } from "#sql/bind/statement.ts";
 import type { ModifyPlan, OutputColumn, QueryPlan, ScanPlan } from "#sql/bind/query-plan.ts";
-import { isVolatilePlan } from "#sql/bind/volatility.ts";
+import { hasVolatileParts, isVolatilePlan } from "#sql/bind/volatility.ts";
 import { compileParts } from "#sql/execute/compile-parts.ts";
 import { compilePlan, type CompiledParts } from "#sql/execute/compile-plan.ts";
 import { refersToItself } from "#sql/execute/foreign-keys/reference.ts";
@@ -130,6 +130,7 @@ export class PlannedQuery {
   #skipsLocked: boolean | undefined;
   #insertsMany: boolean | undefined;
   #leavesRowsFree: boolean | undefined;
+  #changesOneRow: boolean | undefined;
   #removesFrom: readonly TableDescriptor[] | undefined;
 
   /** `plan` is the query's, optimised. */
@@ -317,6 +318,11 @@ export class PlannedQuery {
       this.lockingPhrase === undefined && (this.isReadOnly || onlyInserts(this)));
   }
 
+  /** It updates, deletes or upserts one row by its key, and has no other effect, however often it is run. */
+  get changesOneRow(): boolean {
+    return (this.#changesOneRow ??= changesOneRow(this.plan));
+  }
+
   /** Makes the transaction's commit fail if one of its tables gets a version that outdates what it has done there. */
   watchTables(catalog: TransactionCatalog): void {
     for (const table of this.tables) catalog.watch(table);
@@ -396,6 +402,12 @@ function onlyInserts({ plan, modify, lockingPhrase }: PlannedQuery): boolean {
   if (modify.onConflict !== undefined || modify.returning !== undefined) return false;
   if (refersToItself(modify.table)) return false;
   return countOf(plan, "modify") === 1;
+}
+
+function changesOneRow(plan: QueryPlan): boolean {
+  const point = recognisePointStatement(plan);
+  if (point === undefined || point.kind === "pointSelect" || hasVolatileParts(plan)) return false;
+  return point.kind !== "pointInsert" || point.plan.onConflict?.action.kind === "update";
 }
 
 /** The tables in which it may take away a key that others can refer to. */

@@ -114,8 +114,8 @@ export interface ResultSink {
   parameterStatus(name: string, value: string): void;
   /** Bytes have left for the client since the present call began, so it can no longer be retried inside. */
   readonly hasFlushed: boolean;
-  /** The present call's commit may lose a conflict. A sink that sends rows as they come keeps more of them for that long. */
-  holdBack?(): void;
+  /** The present call's commit may lose a conflict. A sink that sends rows as they come keeps more of them for that long, or all. */
+  holdBack?(extent?: "all"): void;
   /**
    * Removes everything that the present call has sent, so that the statement can be retried. Only while
    * `hasFlushed` is false.

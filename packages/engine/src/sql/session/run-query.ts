@@ -46,6 +46,7 @@ export interface RunOptions {
 
 interface StartOptions extends RunOptions {
   readonly isAlone?: boolean;
+  readonly mayGuess?: boolean;
   /** How its client takes the rows. Absent: it takes one at most. */
   readonly delivery?: "whole" | "inParts" | undefined;
 }
@@ -143,6 +144,7 @@ export async function startQuery(
     const execution = new QueryExecution(planned, newRun(state, parameters, options));
     const allowance = givenUp === undefined ? allowanceOf(planned, parameters, state) : undefined;
     execution.run.readWatcher = allowance;
+    execution.run.mayGuess = options.mayGuess === true;
     if (restarts > 0) {
       execution.run.earlierPasses = earlierPasses;
       execution.run.mayKeepToRows =
@@ -275,7 +277,13 @@ export async function runQuery(
   const locksWrites =
     transaction.locksWrites || (transaction.isReadCommitted && query.columns !== undefined);
   const mayWriteAhead = invocation.isAlone && query.insertsMany;
+  const mayGuess =
+    invocation.mayInsertBlind &&
+    !locksWrites &&
+    query.changesOneRow &&
+    state.engine.retries.repeatsStatements;
   const options: StartOptions = {
+    mayGuess,
     mayInsertBlind,
     locksWrites,
     mayWriteAhead,
@@ -287,6 +295,7 @@ export async function runQuery(
   const execution = await startQuery(state, query, parameters, replan, options);
   try {
     const { columns } = execution.planned;
+    if (transaction.kv.hasGuessed) sink.holdBack?.("all");
     if (invocation.describes && columns !== undefined) sink.columns(columns);
     sendWarnings(state, sink);
     if (!execution.isSpent) await execution.send(0, sink);

@@ -413,7 +413,7 @@ export class SessionState {
         await this.closePortals();
       } else this.portals.clear();
       assert(transaction.catalog.mayCommit, "schema changes were not published");
-      if (transaction.kv.writeCount === 0) {
+      if (transaction.kv.writeCount === 0 && !transaction.kv.hasGuessed) {
         // A transaction that only read is already consistent, so there is nothing to commit.
         if (held.length === 0 || transaction.isHolding) transaction.kv.rollback();
         isCommitted = true;
@@ -526,9 +526,10 @@ export class SessionState {
     }
   }
 
-  #countEnd({ isBlock }: SqlTransaction, isCommitted: boolean): void {
+  /** After a wrong guess, the statement's next run counts. */
+  #countEnd({ isBlock, kv }: SqlTransaction, isCommitted: boolean): void {
     if (isCommitted) this.engine.usage.committed++;
-    else this.engine.usage.rolledBack++;
+    else if (!kv.hasGuessed) this.engine.usage.rolledBack++;
     if (!isBlock) return;
     if (isCommitted) this.engine.counters.blocksCommitted++;
     else this.engine.counters.blocksRolledBack++;

@@ -64,13 +64,19 @@ const holding = {
   },
 } as const;
 
+const guessing = {
+  ...look,
+  request: { ...holding.request, readTimestamp: look.clock, held: undefined, restsOnGuess: true },
+} as const;
+
 test.each([
   ["looks-v17.json", look],
   ["picks-v18.json", picking],
   ["grace-v19.json", grace],
   ["reclaim-v20.json", reclaim],
   ["held-v20.json", holding],
-])("the request about locks in %s is read, and still written so", (name, asked) => {
+  ["guess-v21.json", guessing],
+])("the request in %s is read, and still written so", (name, asked) => {
   const file = new URL(name, import.meta.url);
   const written = { request: hex(joined(encodeRequest(asked))) };
   if (process.env["REWRITE"] === "1") {
