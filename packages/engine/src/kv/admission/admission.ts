@@ -183,18 +183,19 @@ export class Admission {
         settle();
         reject(signal.reason as Error);
       });
-      const stopTimer =
-        knobs.admissionWaitMsMax === 0
-          ? () => {}
-          : clock.after(knobs.admissionWaitMsMax, () => {
-              this.#queues.giveUp(waiting);
-              settle();
-              const againMs = this.#queues.predictedWaitMs(of, clock.monotonicMs());
-              this.#refuse(of, "queue_timeout", againMs).catch(reject);
-            });
-      this.#wakers.set(waiting, () => {
+      const expire = (): void => {
+        if (!this.#queues.giveUp(waiting)) this.#queues.leave(of);
         settle();
+        const againMs = this.#queues.predictedWaitMs(of, clock.monotonicMs());
+        this.#refuse(of, "queue_timeout", againMs).catch(reject);
+      };
+      const waitMsMax = knobs.admissionWaitMsMax === 0 ? Infinity : knobs.admissionWaitMsMax;
+      const stopTimer = waitMsMax === Infinity ? () => {} : clock.after(waitMsMax, expire);
+      this.#wakers.set(waiting, () => {
         const waitedMs = clock.monotonicMs() - waiting.sinceMs;
+        // Under overload a turn of the event loop takes milliseconds, and frees slots before its timers run.
+        if (waitedMs > waitMsMax) return expire();
+        settle();
         counts.waited++;
         counts.waitMs += waitedMs;
         this.#entered(of);
