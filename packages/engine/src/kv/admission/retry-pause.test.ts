@@ -30,6 +30,19 @@ test("few are refused for each that is let in, and the room is used", () => {
   }
 });
 
+test("an overload of a few times the room wastes little on refusals", () => {
+  const { admitted, refused } = simulate(60, 20, 40);
+  expect(refused).toBeLessThan(admitted * 0.05);
+  expect(admitted).toBeGreaterThan(1_000 * 20 * 0.95);
+});
+
+test("a few refusals that no pause ends do not make it longer than a second", () => {
+  const pause = new RetryPause();
+  for (let at = 1; at <= 200; at++)
+    pause.observe({ admitted: 100 * at, refused: 10 * at }, at * 1_000);
+  expect(pause.pauseMsAt(200_000)).toBeLessThanOrEqual(1_000);
+});
+
 test("whoever is refused now and then may come back at once", () => {
   expect(simulate(20, 20, 5).pauseMs).toBe(10);
 });

@@ -1,9 +1,7 @@
-/**
- * Refusing a statement costs about a tenth of a small one, so this many refusals per admitted statement
- * matter little.
- */
-const refusedShareMax = 0.25;
-const refusedShareMin = 0.05;
+/** Refusals for each admitted statement. One costs the node and its client half as much as a small statement does. */
+const refusedShare = { wanted: 0.03, max: 0.25 } as const;
+/** A longer pause is only for more than the most. Fewer refusals may come from bursts, which no pause ends. */
+const mildPauseMsMax = 1_000;
 /**
  * How often the pause is adjusted; less often with long pauses, because a change shows only when clients
  * return.
@@ -11,7 +9,7 @@ const refusedShareMin = 0.05;
 const periodMsMin = 100;
 /** When an overload begins, a hundred times too many clients may return. */
 const growthMax = 4;
-const decline = 1.15;
+const step = 1.15;
 const pauseMsMin = 10;
 const pauseMsMax = 10_000;
 /** After so long, an overload says nothing about the next one. */
@@ -41,9 +39,10 @@ export class RetryPause {
     const refused = counted.refused - this.#refused;
     this.#admitted = counted.admitted;
     this.#refused = counted.refused;
-    const excess = refused / (admitted * refusedShareMax);
+    const excess = refused / (admitted * refusedShare.max);
     if (excess > 1) this.#pauseMs *= Math.min(growthMax, Math.sqrt(1 + excess));
-    else if (refused <= admitted * refusedShareMin) this.#pauseMs /= decline;
+    else if (refused <= admitted * refusedShare.wanted) this.#pauseMs /= step;
+    else if (this.#pauseMs * step <= mildPauseMsMax) this.#pauseMs *= step;
     this.#pauseMs = Math.min(pauseMsMax, Math.max(pauseMsMin, this.#pauseMs));
   }
 }
