@@ -35,14 +35,18 @@ const varintBytesMax = 5;
  *
  * A part of a long frame comes behind the frames that overtake it. Only for a peer that said that it takes parts.
  */
-export function encodeFrames(frames: readonly OutgoingFrame[], part?: FramePart): Buffer {
+export function encodeFrames(
+  frames: readonly OutgoingFrame[],
+  part?: FramePart,
+  allocate: (bytes: number) => Buffer = Buffer.allocUnsafe,
+): Buffer {
   let bodyBytes = 0;
   for (const { bytes } of frames) bodyBytes += framedLength(piecesLength(bytes));
   if (part !== undefined) {
     bodyBytes += framedLength(piecesLength(part.bytes));
     if (part.frameBytes !== undefined) bodyBytes += framedLength(beginBytes);
   }
-  const message = Buffer.allocUnsafe(1 + varintLength(bodyBytes) + bodyBytes);
+  const message = allocate(1 + varintLength(bodyBytes) + bodyBytes);
   message[0] = framesTag;
   let at = writeVarint(message, 1, bodyBytes);
   for (const { channel, bytes } of frames) {

@@ -3,10 +3,11 @@ import { frameBytesMax } from "#runtime/frame-limit.ts";
 import type { NetworkChannel } from "#runtime/ports.ts";
 import { encodeFrames, type OutgoingFrame } from "./exchange-envelope.ts";
 import { LongFrame } from "./long-frame.ts";
+import { MessageBuffers } from "./message-buffers.ts";
 
 /** The writing half of an open Exchange stream, whichever side dialled. */
 export interface FrameStream {
-  /** Calls back when the message is on its way. */
+  /** Calls back when the message is on its way. From then on its bytes may be written over. */
   write(message: Buffer, onLeft: () => void): unknown;
 }
 
@@ -45,6 +46,7 @@ export class PeerLane {
   #takesParts = false;
   /** What the present stream has taken and not sent yet. */
   #inHand = { bytes: 0 };
+  readonly #buffers = new MessageBuffers();
   droppedCount = 0;
 
   constructor(windowBytes: number) {
@@ -106,6 +108,7 @@ export class PeerLane {
     inHand.bytes += message.length;
     stream.write(message, () => {
       inHand.bytes -= message.length;
+      this.#buffers.giveBack(message);
       if (inHand === this.#inHand) this.flush();
     });
   }
@@ -121,13 +124,14 @@ export class PeerLane {
       this.#long = new LongFrame(first);
     }
     const long = this.#long;
-    if (long === undefined) return encodeFrames(this.#takeShort(undefined));
+    if (long === undefined)
+      return encodeFrames(this.#takeShort(undefined), undefined, this.#buffers.take);
     const overtaking = this.#takeShort(long.channel);
     const part = long.take(messageBytesTarget);
-    if (long.restBytes > 0) return encodeFrames(overtaking, part);
+    if (long.restBytes > 0) return encodeFrames(overtaking, part, this.#buffers.take);
     this.#long = undefined;
     this.#longBytes -= piecesLength(long.frame.bytes);
-    return encodeFrames(overtaking, part);
+    return encodeFrames(overtaking, part, this.#buffers.take);
   }
 
   /**
