@@ -327,7 +327,7 @@ export const growthWorks: readonly GrowthWork[] = [
     lines: ["ORDER BY"],
     size: 200_000,
     unit: "rows",
-    turns: 3,
+    turns: 9,
     measure: measureSeries(
       `SELECT g, note FROM (SELECT g, 'note ' || g AS note, g * 7919 % 1000003 AS amount
          FROM generate_series(1::bigint, $1::bigint) g) s
@@ -339,7 +339,7 @@ export const growthWorks: readonly GrowthWork[] = [
     lines: ["GROUP BY, each row a group"],
     size: 300_000,
     unit: "rows",
-    turns: 3,
+    turns: 9,
     measure: measureSeries(
       `SELECT count(*) FROM (SELECT g, count(*), sum(g)
          FROM generate_series(1::bigint, $1::bigint) g GROUP BY g) s`,
