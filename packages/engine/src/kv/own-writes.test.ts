@@ -59,7 +59,8 @@ test("the rows before its own write come in columns, and the kept ones stay as t
     for (let rest: Span | undefined = prefixSpan(prefix); rest !== undefined;) {
       const chunk: ScanChunk = await time.run(transaction.scan(rest, { extractor: wholeRows }));
       found.values.push(...rowsOf(chunk).map(({ value }) => value[0] ?? 0));
-      if (chunk.block) found.blocks.push(`${chunk.block.rowCount} ${chunk.block.isKept === true}`);
+      for (const block of [chunk.block ?? [], chunk.following ?? []].flat())
+        found.blocks.push(`${block.rowCount} ${block.isKept === true}`);
       ({ rest } = chunk);
     }
     return found;

@@ -68,6 +68,7 @@ function asPartial(extractor: RowExtractor): RowExtractor {
     names: extractor.names,
     isPartial: true,
     isTransient: extractor.isTransient === true,
+    followingMax: extractor.followingMax ?? 0,
     begin: (places) => extractor.begin(places),
     splice: (place, splice) => extractor.splice(place, splice),
     compress: (column) => extractor.compress?.(column) ?? column,

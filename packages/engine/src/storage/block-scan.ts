@@ -124,7 +124,7 @@ export class BlockScans {
       if (this.#intents.count > 0 && this.#intents.within(keys, 1, block.intentsOf).length > 0)
         break;
       const columns = names.map((each) => keptColumn(block, each).column);
-      following.push({ rowCount: block.rowCount, columns });
+      following.push({ rowCount: block.rowCount, columns, isKept: true });
       [name, key] = [block.end, block.endKey];
     }
     return { following, rest: name === end ? undefined : { start: key, end: span.end } };
