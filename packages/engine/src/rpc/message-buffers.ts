@@ -1,10 +1,10 @@
-/** A shorter message comes from memory that is used again anyway. The longest are those with a part of a long frame, and a little more. */
+/** Shorter messages add up to little. Few are longer than a part of a long frame with the frames that overtake it. */
 const messageBytes = { min: 32 * 1024, max: 384 * 1024 } as const;
 const spareMax = 3;
 
 /**
- * Memory for the long messages of one stream. V8 makes a full collection for each 64 MB of new buffers, and a leader would take as many for
- * each follower as it has rows to send.
+ * Memory for the long messages of one stream. V8 makes a full collection for each 64 MB of new buffers, and a leader would otherwise take
+ * new ones for all that it sends to each follower.
  */
 export class MessageBuffers {
   readonly #spare: ArrayBufferLike[] = [];

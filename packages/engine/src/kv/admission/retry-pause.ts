@@ -1,6 +1,6 @@
 /** Refusals for each admitted statement. One costs the node and its client half as much as a small statement does. */
 const refusedShare = { wanted: 0.03, max: 0.25 } as const;
-/** A longer pause is only for more than the most. Fewer refusals may come from bursts, which no pause ends. */
+/** The pause grows beyond this only above the `max` share. Fewer refusals may come from bursts, which no pause ends. */
 const mildPauseMsMax = 1_000;
 /**
  * How often the pause is adjusted; less often with long pauses, because a change shows only when clients

@@ -21,6 +21,7 @@ import { TableColumns } from "./table-columns.ts";
 const spanRowsMin = 256;
 /** After a run with so few, this many go by rows before one tries columns again. */
 const rowRunsMax = 32;
+/** See RowExtractor. */
 const followingMax = 15;
 
 /**

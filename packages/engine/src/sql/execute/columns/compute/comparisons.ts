@@ -104,7 +104,7 @@ function integersPassing(limit: number, outcomes: number): IntegerRun {
   return { first: outcomes & less ? integers.min : equalFrom, count };
 }
 
-/** One comparison tells whether an integer is in a run, in a third of the time of `passes`. */
+/** One comparison tells whether an integer is in a run, where `passes` takes two and a shift. */
 function keepDenseIntegers(
   values: Int32Array,
   run: IntegerRun,
