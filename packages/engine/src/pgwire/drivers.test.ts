@@ -135,6 +135,20 @@ test("a client of another encoding reads and writes its own letters", async () =
   expect(await exchange(other, greek)).toContain("error 22P05");
 });
 
+test("a parameter that ends inside a character is refused, and not stored without it", async () => {
+  const { connect } = await serveEngine();
+  const client = await connect();
+  await exchange(client, serialize.query("SET client_encoding = 'SJIS'; CREATE TABLE t (v text)"));
+  const insert = [
+    serialize.parse({ text: "INSERT INTO t VALUES ($1)" }),
+    serialize.bind({ values: [Buffer.from("93fa96", "hex")] }),
+    serialize.execute({}),
+    serialize.sync(),
+  ];
+  expect(await exchange(client, ...insert)).toContain("error 22021");
+  expect(await exchange(client, serialize.query("SELECT count(*) FROM t"))).toContain("dataRow 0");
+});
+
 test("SET LOCAL lasts until Sync, though there is no block", async () => {
   const { connect } = await serveEngine();
   const client = await connect();

@@ -1,5 +1,6 @@
 import iconv from "iconv-lite";
 import { SqlError } from "#base/errors.ts";
+import { multibyteForms, type MultibyteForms } from "./multibyte-forms.ts";
 import {
   characterBytes,
   hexBytes,
@@ -119,57 +120,125 @@ export function clientEncoding(name: string): ClientEncoding | undefined {
   return known;
 }
 
+/**
+ * Signs that Unicode has twice. Windows, and so the converter, knows the second of each pair, and other systems write the
+ * first. The yen sign of SJIS is not among them: its byte is the backslash, which would undo the escapes of a COPY.
+ */
+const twins: Readonly<Record<string, Readonly<Record<string, string>>>> = {
+  EUC_CN: { "\u2015": "\u2014", "\u30fb": "\u00b7" },
+  SJIS: {
+    "\u00a2": "\uffe0",
+    "\u00a3": "\uffe1",
+    "\u00ac": "\uffe2",
+    "\u2016": "\u2225",
+    "\u2212": "\uff0d",
+    "\u301c": "\uff5e",
+  },
+};
+
+/** BIG5 has the ideographs for ten and thirty twice. The converter picks those among the symbols, which PostgreSQL cannot read. */
+const big5Ideographs: ReadonlyMap<number, number> = new Map([
+  [0xa2cc, 0xa451],
+  [0xa2ce, 0xa4ca],
+]);
+
+/** Of the four-byte codes of GB18030. The converter makes up characters for the others, and one of these is U+FFFD itself. */
+function isAssigned(code: number): boolean {
+  return code <= 0x8431_a439 || (code >= 0x9030_8130 && code <= 0xe332_9a35);
+}
+
 /** Another encoding than UTF-8 in which a client reads and writes. */
 export class ClientEncoding {
   readonly name: string;
   readonly #converter: string;
+  readonly #forms: MultibyteForms | undefined;
+  readonly #twins: readonly (readonly [unknown: string, known: string])[];
 
   constructor(name: string, converter: string) {
     this.name = name;
     this.#converter = converter;
+    this.#forms = multibyteForms[name];
+    this.#twins = Object.entries(twins[name] ?? {});
   }
 
-  /** 22P05 for what is no character of this encoding. */
+  /** 22021 for bytes that are no whole character, 22P05 for a character that Unicode does not have. */
   decode(bytes: Uint8Array): string {
-    const { text, error } = this.pieces().decode(bytes);
-    if (error !== undefined) throw error;
+    const { text, badAt } = this.#read(bytes);
+    if (badAt !== undefined) throw this.#errorFor(bytes.subarray(badAt));
     return text;
   }
 
   /** 22P05 for a character that this encoding does not have. */
-  encode(text: string): Buffer {
-    const bytes = this.encodeLoosely(text);
-    if (/^[\0-\x7f]*$/.test(text) || iconv.decode(bytes, this.#converter) === text) return bytes;
-    for (const character of text) {
-      if (iconv.decode(this.encodeLoosely(character), this.#converter) === character) continue;
-      throw untranslatable(Buffer.from(character), "UTF8", this.name);
-    }
-    return bytes;
+  encode(given: string): Buffer {
+    if (!/[^\0-\x7f]/.test(given)) return Buffer.from(given, "latin1");
+    const text = this.#withKnownTwins(given);
+    const bytes = this.#write(text);
+    const back = this.#read(bytes).text;
+    if (back === text) return bytes;
+    let at = 0;
+    while (text.charCodeAt(at) === back.charCodeAt(at)) at++;
+    const [character = ""] = text.slice(at, at + 2);
+    throw untranslatable(Buffer.from(character), "UTF8", this.name);
   }
 
   /** For messages, which must arrive: a question mark stands for what is not there. */
   encodeLoosely(text: string): Buffer {
-    return iconv.encode(text, this.#converter);
+    return this.#write(this.#withKnownTwins(text));
   }
 
   pieces(): TextPieces {
-    const decoder = iconv.getDecoder(this.#converter, { stripBOM: false });
-    return {
-      decode: (piece) => {
-        const text =
-          piece === undefined ? (decoder.end() ?? "") : decoder.write(Buffer.from(piece));
-        const bad = text.search(/[\0\ufffd]/);
-        if (bad === -1) return { text };
-        const before = text.slice(0, bad);
-        const at = this.encodeLoosely(before).length;
-        const rest = piece?.subarray(at, at + 1) ?? new Uint8Array(0);
-        const error =
-          text[bad] === "\0"
-            ? invalidBytes(Uint8Array.of(0), this.name)
-            : untranslatable(rest, this.name, "UTF8");
-        return { text: before, error };
-      },
-    };
+    return inPieces({
+      read: (bytes) => this.#read(bytes),
+      expectedLength: (bad) => this.#lengthAt(bad, 0) || (this.#forms?.expectedLength(bad) ?? 1),
+      errorFor: (bad) => this.#errorFor(bad),
+    });
+  }
+
+  #withKnownTwins(text: string): string {
+    return this.#twins.reduce((all, [unknown, known]) => all.replaceAll(unknown, known), text);
+  }
+
+  #write(text: string): Buffer {
+    const bytes = iconv.encode(text, this.#converter);
+    if (this.name !== "BIG5" || !/[十卅]/.test(text)) return bytes;
+    for (let at = 0; at < bytes.length; at += this.#lengthAt(bytes, at) || 1) {
+      const usual = big5Ideographs.get(((bytes[at] ?? 0) << 8) | (bytes[at + 1] ?? 0));
+      if (usual !== undefined) bytes.writeUInt16BE(usual, at);
+    }
+    return bytes;
+  }
+
+  #lengthAt(bytes: Uint8Array, at: number): number {
+    return this.#forms?.lengthAt(bytes, at) ?? 1;
+  }
+
+  #read(bytes: Uint8Array): Reading {
+    const end = this.#forms?.wholeLength(bytes) ?? bytes.length;
+    const whole = Buffer.from(bytes.buffer, bytes.byteOffset, end);
+    const text = iconv.decode(whole, this.#converter, { stripBOM: false });
+    const fault = /[\0\ud800-\udfff\ufffd]/.test(text) ? this.#findFault(whole, text) : undefined;
+    return fault ?? (end === bytes.length ? { text } : { text, badAt: end });
+  }
+
+  /** Up to the first fault, each character of the bytes is one of the text. */
+  #findFault(bytes: Buffer, text: string): Reading | undefined {
+    for (let at = 0, index = 0; at < bytes.length;) {
+      const length = this.#lengthAt(bytes, at);
+      const point = text.codePointAt(index) ?? 0;
+      const isKnown = length === 4 ? isAssigned(bytes.readUInt32BE(at)) : point !== 0xfffd;
+      if (point === 0 || !isKnown) return { text: text.slice(0, index), badAt: at };
+      index += point > 0xffff ? 2 : 1;
+      at += length;
+    }
+    return undefined;
+  }
+
+  #errorFor(bad: Uint8Array): SqlError {
+    const length = this.#lengthAt(bad, 0);
+    if (length > 0 && bad[0] !== 0) {
+      return untranslatable(bad.subarray(0, length), this.name, "UTF8");
+    }
+    return invalidBytes(bad.subarray(0, length || this.#forms?.expectedLength(bad)), this.name);
   }
 }
 
@@ -182,23 +251,46 @@ function untranslatable(bytes: Uint8Array, from: string, to: string): SqlError {
 
 /** UTF-8 as it arrives. A byte order mark is a character like others. */
 export function utf8Pieces(): TextPieces {
+  return inPieces({
+    // Most pieces that end inside a character are spared the search for a fault.
+    wholeLength: wholeUtf8Length,
+    read: readUtf8,
+    expectedLength: (bad) => characterBytes(bad[0]),
+    errorFor: invalidUtf8,
+  });
+}
+
+/** The text of some bytes, up to the first that are no character. */
+interface Reading {
+  readonly text: string;
+  readonly badAt?: number;
+}
+
+interface PieceReader {
+  /** Without a character that is cut off at the end. */
+  readonly wholeLength?: (bytes: Uint8Array) => number;
+  readonly read: (bytes: Uint8Array) => Reading;
+  readonly expectedLength: (bad: Uint8Array) => number;
+  readonly errorFor: (bad: Uint8Array) => SqlError;
+}
+
+function inPieces({ wholeLength, read, expectedLength, errorFor }: PieceReader): TextPieces {
   let rest: Uint8Array = new Uint8Array(0);
   return {
     decode: (piece) => {
       const all = piece === undefined ? rest : behind(rest, piece);
-      const length = piece === undefined ? all.length : wholeUtf8Length(all);
-      const whole = all.subarray(0, length);
+      const length = piece === undefined ? all.length : (wholeLength?.(all) ?? all.length);
       // A copy, as a view would keep all of the piece.
       rest = Uint8Array.from(all.subarray(length));
-      const { text, badAt } = readUtf8(whole);
+      const { text, badAt } = read(all.subarray(0, length));
       if (badAt === undefined) return { text };
       const bad = all.subarray(badAt);
-      // The message names as many bytes as the character would have: they are waited for.
-      if (piece !== undefined && bad.length < characterBytes(bad[0])) {
-        rest = bad;
+      // The rest of the character may yet come, and a message names as many bytes as it would have.
+      if (piece !== undefined && bad.length < expectedLength(bad)) {
+        rest = Uint8Array.from(bad);
         return { text };
       }
-      return { text, error: invalidUtf8(bad) };
+      return { text, error: errorFor(bad) };
     },
   };
 }

@@ -2,7 +2,7 @@ import { SqlError } from "#base/errors.ts";
 import { clientEncoding, encodingName } from "./client-encoding.ts";
 import { bytea, name, scalar, text } from "./define.ts";
 import type { ScalarFunction } from "./function.ts";
-import { decodeText, invalidBytes } from "./utf8.ts";
+import { decodeText } from "./utf8.ts";
 
 function knownEncoding(given: string, side: "source" | "destination"): string {
   const found = encodingName(given);
@@ -17,14 +17,7 @@ function toBytes(value: string, destination: string): Uint8Array {
 
 function fromBytes(bytes: Uint8Array, source: string): string {
   const encoding = clientEncoding(knownEncoding(source, "source"));
-  if (encoding === undefined) return decodeText(bytes);
-  const pieces = encoding.pieces();
-  const { text: value, error } = pieces.decode(bytes);
-  if (error !== undefined) throw error;
-  // The decoder holds back a character that is cut off, until it hears of the end.
-  const end = pieces.decode(undefined);
-  if (end.error === undefined) return value + end.text;
-  throw invalidBytes(bytes.subarray(encoding.encodeLoosely(value).length), encoding.name);
+  return encoding === undefined ? decodeText(bytes) : encoding.decode(bytes);
 }
 
 /** Texts as the bytes of any encoding that a client may have, and back. */
