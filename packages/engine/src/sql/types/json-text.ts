@@ -226,7 +226,7 @@ class JsonReader {
       if (code === 92 || code < 32 || Number.isNaN(code)) break;
       this.#at++;
     }
-    return this.#readUsualEscapes(start) ?? this.#readEscapedString(start);
+    return this.#readUsualEscapes(start) ?? this.#readDoubtfulString(start);
   }
 
   /** JSON.parse is many times as quick. Undefined where it refuses the string, or takes what PostgreSQL may not. */
@@ -247,56 +247,40 @@ class JsonReader {
     return value;
   }
 
-  #readEscapedString(start: number): string {
-    let result = this.#text.slice(start, this.#at);
+  /** Looks for what is wrong with the string, to say so in PostgreSQL's words. */
+  #readDoubtfulString(start: number): string {
+    const text = this.#text;
     for (;;) {
-      const char = this.#text[this.#at];
-      if (char === undefined) {
-        throw this.#unterminated(start);
-      }
-      if (char === '"') {
-        this.#at++;
-        return result;
-      }
-      if (char < " ") {
-        const code = char.charCodeAt(0).toString(16).padStart(2, "0");
-        throw this.#fail(`Character with value 0x${code} must be escaped.`);
+      const code = text.charCodeAt(this.#at);
+      if (Number.isNaN(code)) throw this.#unterminated(start);
+      if (code < 32) {
+        const hex = code.toString(16).padStart(2, "0");
+        throw this.#fail(`Character with value 0x${hex} must be escaped.`);
       }
       this.#at++;
-      if (char !== "\\") {
-        result += char;
-        continue;
-      }
-      const escape = this.#text[this.#at++];
-      switch (escape) {
-        case '"':
-        case "\\":
-        case "/":
-          result += escape;
-          break;
-        case "b":
-          result += "\b";
-          break;
-        case "f":
-          result += "\f";
-          break;
-        case "n":
-          result += "\n";
-          break;
-        case "r":
-          result += "\r";
-          break;
-        case "t":
-          result += "\t";
-          break;
-        case "u":
-          result += this.#readUnicodeEscape(start);
-          break;
-        case undefined:
-          throw this.#unterminated(start);
-        default:
-          throw this.#fail(`Escape sequence "\\${escape}" is invalid.`);
-      }
+      if (code === 34) return JSON.parse(text.slice(start - 1, this.#at)) as string;
+      if (code === 92) this.#checkEscape(start);
+    }
+  }
+
+  #checkEscape(start: number): void {
+    const escape = this.#text[this.#at++];
+    switch (escape) {
+      case '"':
+      case "\\":
+      case "/":
+      case "b":
+      case "f":
+      case "n":
+      case "r":
+      case "t":
+        return;
+      case "u":
+        return this.#checkUnicodeEscape(start);
+      case undefined:
+        throw this.#unterminated(start);
+      default:
+        throw this.#fail(`Escape sequence "\\${escape}" is invalid.`);
     }
   }
 
@@ -312,10 +296,10 @@ class JsonReader {
     return Number.parseInt(digits, 16);
   }
 
-  #readUnicodeEscape(start: number): string {
+  #checkUnicodeEscape(start: number): void {
     const first = this.#readHex4(start);
     // In a document that is only checked, a zero or half a character is as good as any other.
-    if (!this.#keepsParts) return "";
+    if (!this.#keepsParts) return;
     if (first === 0) {
       throw new SqlError("untranslatable_character", "unsupported Unicode escape sequence", {
         detail: "\\u0000 cannot be converted to text.",
@@ -325,7 +309,7 @@ class JsonReader {
     if (first >= 0xdc00 && first <= 0xdfff) {
       throw this.#fail("Unicode low surrogate must follow a high surrogate.");
     }
-    if (first < 0xd800 || first > 0xdbff) return String.fromCharCode(first);
+    if (first < 0xd800 || first > 0xdbff) return;
     if (!this.#text.startsWith("\\u", this.#at)) {
       throw this.#fail("Unicode low surrogate must follow a high surrogate.", 1);
     }
@@ -337,7 +321,6 @@ class JsonReader {
     if (second < 0xdc00 || second > 0xdfff) {
       throw this.#fail("Unicode low surrogate must follow a high surrogate.");
     }
-    return String.fromCharCode(first, second);
   }
 
   #readScalar(): JsonValue {
@@ -401,7 +384,8 @@ class JsonReader {
   #where(tokenLength = 0): string {
     const end = Math.min(this.#at + tokenLength, this.#text.length);
     const before = this.#text.slice(0, this.#at);
-    const line = before.split("\n").length;
+    let line = 1;
+    for (let at = before.indexOf("\n"); at !== -1; at = before.indexOf("\n", at + 1)) line++;
     const lineStart = before.lastIndexOf("\n") + 1;
     let start = Math.max(lineStart, end - excerptBytes);
     const isInCharacter = () => /[\udc00-\udfff]/.test(this.#text[start] ?? "");
