@@ -3,13 +3,14 @@ import type { ColumnDescriptor, IndexDescriptor, TableDescriptor } from "#catalo
 import { indexPartText } from "#sql/bind/index-text.ts";
 import type { Datum, Row } from "#sql/types/datum.ts";
 import type { InputContext } from "#sql/types/format-settings.ts";
+import { textExcerpt } from "#sql/types/text-excerpt.ts";
 import { formatText } from "#sql/types/text-format.ts";
 import { nameTypesInSql } from "#sql/types/type-names.ts";
 import { tableCodec } from "./row-codec.ts";
 import type { StatementRun } from "./statement-run.ts";
 
-/** Longest value that a failing row shows, in characters. */
-const shownLengthMax = 64;
+/** Longest value that a failing row shows, as in PostgreSQL. */
+const shownBytesMax = 64;
 
 export function uniqueViolation(
   table: TableDescriptor,
@@ -101,8 +102,10 @@ function failingRow(table: TableDescriptor, row: Row, context: InputContext): st
   const values: string[] = [];
   for (const [slot, column] of table.columns.entries()) {
     if (column.hidden) continue;
-    const text = shown(column, row[slot] ?? null, context);
-    values.push(text.length > shownLengthMax ? `${text.slice(0, shownLengthMax)}...` : text);
+    const datum = row[slot] ?? null;
+    values.push(
+      datum === null ? "null" : textExcerpt(column.type.oid, datum, context, shownBytesMax),
+    );
   }
   return `Failing row contains (${values.join(", ")}).`;
 }
