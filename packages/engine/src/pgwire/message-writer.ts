@@ -21,6 +21,8 @@ function roomForText(text: string): number {
  * - What `take` gives out is never written over: the socket may hold it for as long as it likes.
  *   New messages go behind it; a used-up buffer is replaced, not recycled.
  * - `pendingBytes` counts whole messages only between `begin` … `end` pairs.
+ * - A message is written in one go. One that is still open at the next `begin`, `mark` or `take` was left by an exception, and is
+ *   dropped: without its length, the client would wait for its end for ever.
  */
 export class MessageWriter {
   #buffer: Buffer = Buffer.alloc(0);
@@ -38,6 +40,7 @@ export class MessageWriter {
 
   /** Opens a message; its fields follow, then `end`. */
   begin(type: number): void {
+    this.#dropUnfinished();
     this.#reserve(5);
     this.#buffer[this.#at] = type;
     this.#lengthAt = this.#at + 1 - this.#start;
@@ -178,6 +181,7 @@ export class MessageWriter {
 
   /** Where the pending bytes end now, for `rewind`. */
   mark(): number {
+    this.#dropUnfinished();
     return this.#at - this.#start;
   }
 
@@ -193,8 +197,10 @@ export class MessageWriter {
     this.#lengthAt = -1;
   }
 
-  /** Gives out the first `bytes` pending bytes (all by default) for writing. */
-  take(bytes = this.pendingBytes): Uint8Array {
+  /** Gives out the first `count` pending bytes (all by default) for writing. */
+  take(count?: number): Uint8Array {
+    this.#dropUnfinished();
+    const bytes = count ?? this.pendingBytes;
     assert(bytes <= this.pendingBytes, "cannot take more than is pending");
     const taken = this.#buffer.subarray(this.#start, this.#start + bytes);
     this.#start += bytes;
@@ -202,11 +208,15 @@ export class MessageWriter {
     return taken;
   }
 
+  #dropUnfinished(): void {
+    if (this.#lengthAt !== -1) this.rewind(this.#lengthAt - 1);
+  }
+
   #reserve(bytes: number): void {
     if (this.#at + bytes <= this.#buffer.length) return;
     const pending = this.pendingBytes;
     if (this.#lengthAt !== -1 && pending - this.#lengthAt + bytes > messageBytesMax) {
-      this.rewind(this.#lengthAt - 1);
+      this.#dropUnfinished();
       throw new SqlError("program_limit_exceeded", "a row of the result is too large", {
         detail: `A message may have at most ${messageBytesMax} bytes.`,
       });
