@@ -1,3 +1,4 @@
+import { ownEntry } from "#base/own-entry.ts";
 import { UsageError } from "./cli-world.ts";
 
 /** What a flag takes: nothing, one value, or a value each of several times it may be given. */
@@ -117,12 +118,12 @@ export function readArguments(
     operands.map((word, at) => [command?.operands?.[at] ?? "", [word]]),
   );
   for (let at = 0; at < words.length; at++) {
-    const word = shortForms[words[at] ?? ""] ?? words[at] ?? "";
+    const word = ownEntry(shortForms, words[at] ?? "") ?? words[at] ?? "";
     if (word === "help") values.set("help", []);
     if (!word.startsWith("-")) continue;
     const [written = "", ...rest] = word.split("=");
     const name = written.replace(/^--/, "");
-    const kind = written.startsWith("--") && Object.hasOwn(known, name) ? known[name] : undefined;
+    const kind = written.startsWith("--") ? ownEntry(known, name) : undefined;
     if (kind === undefined) {
       const where = command === undefined ? "" : ` of ${command.name}`;
       throw new UsageError(`${written} is not an option${where}`);

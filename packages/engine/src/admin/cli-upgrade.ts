@@ -13,6 +13,7 @@ import { planRollout } from "@holo-fusion/rollout/planner";
 import { wordsOfRefusal } from "@holo-fusion/rollout/refusal-words";
 import type { Run } from "@holo-fusion/rollout/run";
 import { wordsOfRun } from "@holo-fusion/rollout/words";
+import { ownEntry } from "#base/own-entry.ts";
 import type { GivenFlags } from "./cli-arguments.ts";
 import type { Answer, ListCommand } from "./cli-command.ts";
 import { jsonOf } from "./cli-plan.ts";
@@ -92,7 +93,7 @@ forget   removes a release that no node runs.`,
   isAction: false,
   async answer(api, flags, doors) {
     const what = flags.requireText("what");
-    const answer = Object.hasOwn(answers, what) ? answers[what] : undefined;
+    const answer = ownEntry(answers, what);
     if (answer === undefined) {
       const known = Object.keys(answers).join(", ");
       throw new UsageError(`upgrade ${what} is not known; expected ${known}`);

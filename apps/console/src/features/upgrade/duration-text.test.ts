@@ -7,7 +7,7 @@ test("reads what the console writes, and refuses what has no unit", () => {
     expect(durationIn(formatDuration(ms))).toBe(ms);
   }
   expect(durationIn(" 1.5 h ")).toBe(5_400_000);
-  expect(["", "5", "min", "5 parsecs", "5 min?", "-5 min"].map(durationIn)).toEqual(
-    Array.from({ length: 6 }),
-  );
+  expect(
+    ["", "5", "min", "5 parsecs", "5 constructor", "5 min?", "-5 min"].map(durationIn),
+  ).toEqual(Array.from({ length: 7 }));
 });

@@ -150,7 +150,7 @@ function readOptions(
       options = { ...options, isOpen: text === undefined || booleanOf(name, text) };
     } else if (name === "is_template") {
       options = { ...options, isTemplate: text !== undefined && booleanOf(name, text) };
-    } else if (name in fixedOptions) {
+    } else if (Object.hasOwn(fixedOptions, name)) {
       const isAsHere = text === undefined || fixedOptions[name]?.includes(text.toLowerCase());
       if (isAsHere !== true) throw notSupported(`a database with ${name.toUpperCase()} ${text}`);
     } else if (name !== "template" && !freeOptions.has(name)) {

@@ -1,5 +1,6 @@
 import { assert } from "#base/assert.ts";
 import { SqlError, notSupported } from "#base/errors.ts";
+import { ownEntry } from "#base/own-entry.ts";
 import type { Node, VariableSetStmt, VariableShowStmt } from "#sql/parse/ast.ts";
 import { oids } from "#sql/types/builtin-types.ts";
 import { Interval } from "#sql/types/datum.ts";
@@ -113,5 +114,5 @@ const displayNames: Readonly<Record<string, string>> = {
 
 export function bindShow(node: VariableShowStmt): ShowStatement {
   const name = (node.name ?? "").toLowerCase();
-  return { kind: "show", name, displayName: displayNames[name] ?? name };
+  return { kind: "show", name, displayName: ownEntry(displayNames, name) ?? name };
 }

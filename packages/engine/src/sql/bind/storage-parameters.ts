@@ -1,4 +1,5 @@
 import { SqlError, notSupported } from "#base/errors.ts";
+import { ownEntry } from "#base/own-entry.ts";
 import type { DefElem, Node } from "#sql/parse/ast.ts";
 import { wordOf } from "./hash-key.ts";
 
@@ -94,7 +95,7 @@ function checkParameter(
   }
   const known: Readonly<Record<string, Parameter>> =
     defnamespace === undefined ? parameters[kind] : vacuumParameters;
-  const parameter = Object.hasOwn(known, name) ? known[name] : undefined;
+  const parameter = ownEntry(known, name);
   if (parameter === undefined) throw invalid(`unrecognized parameter "${name}"`);
   const wrong = (detail?: string): SqlError =>
     invalid(`invalid value for ${parameter.type} option "${name}": ${text}`, detail);

@@ -1,3 +1,4 @@
+import { ownEntry } from "#base/own-entry.ts";
 import type { Call, Expression } from "#sql/bind/expression.ts";
 import { oids } from "#sql/types/builtin-types.ts";
 
@@ -21,7 +22,7 @@ export interface PatternTest {
 }
 
 export function patternTest({ fn, args: [text, pattern] }: Call): PatternTest | undefined {
-  const find = Object.hasOwn(prefixFinders, fn.name) ? prefixFinders[fn.name] : undefined;
+  const find = ownEntry(prefixFinders, fn.name);
   if (find === undefined || text === undefined || pattern === undefined) return undefined;
   if (fn.argTypes.some((oid) => oid !== oids.text)) return undefined;
   const prefixOf = (value: string): string =>

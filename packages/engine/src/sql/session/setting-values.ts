@@ -1,4 +1,5 @@
 import { SqlError } from "#base/errors.ts";
+import { ownEntry } from "#base/own-entry.ts";
 
 /** How the text of one setting is read, and in which form it is kept and shown. */
 export interface SettingType {
@@ -88,7 +89,7 @@ export function integerType(options: {
         text.trimEnd(),
       );
       const given = match?.[2] ?? "";
-      const scale = given === "" ? 1 : scales?.[given];
+      const scale = given === "" ? 1 : ownEntry(scales ?? {}, given);
       if (match === null || scale === undefined) {
         const words = scales === undefined ? "" : Object.keys(scales).map((word) => `"${word}"`);
         throw invalidValue(
@@ -172,8 +173,10 @@ export function enumType(
       const word = text.toLowerCase();
       const found =
         choices.find((choice) => choice.toLowerCase() === word) ??
-        aliases[word] ??
-        (choices.includes("on") && choices.includes("off") ? switchWords[word] : undefined);
+        ownEntry(aliases, word) ??
+        (choices.includes("on") && choices.includes("off")
+          ? ownEntry(switchWords, word)
+          : undefined);
       if (found === undefined) {
         throw invalidValue(name, text, `Available values: ${choices.join(", ")}.`);
       }

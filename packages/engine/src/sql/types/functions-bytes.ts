@@ -58,7 +58,7 @@ function decode(source: string, format: string): Uint8Array {
       return parseHex(source);
     case "base64": {
       const digits = source.replace(/\s+/g, "");
-      const wrong = /[^A-Za-z0-9+/=]/.exec(digits);
+      const wrong = /[^A-Za-z0-9+/=]/u.exec(digits);
       if (wrong !== null) {
         throw new SqlError(
           "invalid_parameter_value",

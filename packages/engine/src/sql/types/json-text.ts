@@ -279,8 +279,10 @@ class JsonReader {
         return this.#checkUnicodeEscape(start);
       case undefined:
         throw this.#unterminated(start);
-      default:
-        throw this.#fail(`Escape sequence "\\${escape}" is invalid.`);
+      default: {
+        const [whole = ""] = this.#text.slice(this.#at - 1, this.#at + 1);
+        throw this.#fail(`Escape sequence "\\${whole}" is invalid.`, whole.length - 1);
+      }
     }
   }
 

@@ -33,14 +33,15 @@ function splitAtSeparators(pattern: string, escape: string): string[] {
   for (let at = 0; at < pattern.length; at++) {
     const char = pattern[at] ?? "";
     let piece = char;
-    if (escape !== "" && char === escape) {
-      const next = pattern[++at];
+    if (escape !== "" && pattern.startsWith(escape, at)) {
+      at += escape.length;
+      const next = pattern[at];
       if (next === undefined) break;
       if (next === '"') {
         parts.push("");
         continue;
       }
-      piece = char + next;
+      piece = escape + next;
     }
     parts[parts.length - 1] = (parts[parts.length - 1] ?? "") + piece;
   }
@@ -52,8 +53,9 @@ function translatePart(part: string, escape: string, isLazy: boolean): string {
   let inBracket = false;
   for (let at = 0; at < part.length; at++) {
     const char = part[at] ?? "";
-    if (escape !== "" && char === escape) {
-      out += `\\${part[++at] ?? ""}`;
+    if (escape !== "" && part.startsWith(escape, at)) {
+      at += escape.length;
+      out += `\\${part[at] ?? ""}`;
       continue;
     }
     if (inBracket) {

@@ -1,4 +1,6 @@
-import { SqlError } from "#base/errors.ts";
+import { notSupported, SqlError } from "#base/errors.ts";
+import { ownEntry } from "#base/own-entry.ts";
+import { characterCount } from "#sql/types/characters.ts";
 
 /* PostgreSQL's advanced regular expressions, translated to JavaScript's syntax. */
 
@@ -71,9 +73,16 @@ const classes: Readonly<Record<string, string>> = {
 };
 
 function classMembers(name: string): string {
-  const members = classes[name];
+  const members = ownEntry(classes, name);
   if (members === undefined) throw invalidRegex("invalid character class");
   return members;
+}
+
+/** What `[.x.]` and `[=x=]` stand for. PostgreSQL also has names for the characters of ASCII. */
+function collatingElement(name: string): string {
+  if (characterCount(name) === 1) return name;
+  if (name === "") throw invalidRegex("invalid collating element");
+  throw notSupported("a collating element of several characters");
 }
 
 const syntaxCharacter = /[\\^$.*+?()[\]{}|/]/;
@@ -194,7 +203,7 @@ function translateBracket(
       if (end === -1) throw invalidRegex("brackets [] not balanced");
       const name = pattern.slice(at + 2, end);
       at = end + 2;
-      if (inner !== ":") return name;
+      if (inner !== ":") return collatingElement(name);
       body += classMembers(name);
       return undefined;
     }
