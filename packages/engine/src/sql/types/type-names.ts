@@ -1,7 +1,6 @@
 import { oids } from "./builtin-types.ts";
 import { getType } from "./type.ts";
 import type { InputContext } from "./format-settings.ts";
-import { quoteLiteral } from "./object-names.ts";
 import { formatText, parseText } from "./text-format.ts";
 import { nameExtensionParts } from "./extension-references.ts";
 
@@ -29,7 +28,8 @@ export function nameTypesInSql(stored: string, context: InputContext): string {
     if (typeOfValue === undefined) return part;
     const oid = Number(typeOfValue);
     const datum = parseText(oid, -1, value.replaceAll("''", "'"), { ...context, isStored: true });
-    return `${quoteLiteral(formatText(oid, datum, context))}::${nameOf(typeOfValue, context)}`;
+    const text = formatText(oid, datum, context);
+    return `'${text.replaceAll("'", "''")}'::${nameOf(typeOfValue, context)}`;
   });
 }
 
