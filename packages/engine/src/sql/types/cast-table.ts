@@ -25,6 +25,7 @@ import {
   varchar,
 } from "./define.ts";
 import type { ArgType } from "./define.ts";
+import { nearestFloat4 } from "./float4-rounding.ts";
 import type { EvalContext } from "./function.ts";
 import { isJsonArray, isJsonObject, parseJson } from "./json-text.ts";
 import {
@@ -110,7 +111,7 @@ const integerCasts: readonly CastRow[] = [
   cast(bool, int4, "explicit", (v) => (v ? 1 : 0)),
   cast(int8, int2, "assignment", int8ToInt2),
   cast(int8, int4, "assignment", int8ToInt4),
-  cast(int8, float4, "implicit", (v) => Math.fround(Number(v))),
+  cast(int8, float4, "implicit", (v) => nearestFloat4(v, Number(v))),
   cast(int8, float8, "implicit", (v) => Number(v)),
   cast(int8, numeric, "implicit", numericFromBigint),
 ];
@@ -262,7 +263,7 @@ const jsonCasts: readonly CastRow[] = [
   cast(jsonb, int2, "explicit", (v) => numericToInteger(jsonNumber(v, "smallint"), "smallint")),
   cast(jsonb, int4, "explicit", (v) => numericToInteger(jsonNumber(v, "integer"), "integer")),
   cast(jsonb, int8, "explicit", (v) => numericToInt8(jsonNumber(v, "bigint"))),
-  cast(jsonb, float4, "explicit", (v) => toFloat4(numericToNumber(jsonNumber(v, "real")))),
+  cast(jsonb, float4, "explicit", (v) => parseFloat4(formatNumeric(jsonNumber(v, "real")))),
   cast(jsonb, float8, "explicit", (v) => numericToFloat8(jsonNumber(v, "double precision"))),
   cast(jsonb, numeric, "explicit", (v) => jsonNumber(v, "numeric")),
 ];

@@ -2,6 +2,7 @@ import { SqlError } from "#base/errors.ts";
 import { hex, uuidFromHex } from "#base/bytes.ts";
 import { bigintOf } from "#base/int64.ts";
 import { exponentialText, hasTooManyDigits, integerOfDigits } from "./digits.ts";
+import { nearestFloat4 } from "./float4-rounding.ts";
 
 /** Input and output of the types whose text forms stand alone: numbers, bool, bytea, uuid. */
 
@@ -168,7 +169,8 @@ export function parseFloat8(text: string): number {
 
 export function parseFloat4(text: string): number {
   const value = parseFloatText(text, "real");
-  const rounded = Math.fround(value);
+  const trimmed = text.trim();
+  const rounded = /[xX]/.test(trimmed) ? Math.fround(value) : nearestFloat4(trimmed, value);
   const overflow = Math.abs(rounded) === Infinity && !/inf/i.test(text);
   if (overflow || lostAllDigits(rounded, text)) throw floatOutOfRange(text, "real");
   return rounded;
