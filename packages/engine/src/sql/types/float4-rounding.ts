@@ -1,5 +1,7 @@
 /** Every number half-way between two reals is a whole multiple of 2 to the minus this. */
 const fractionBits = 150;
+/** Where the next real behind the largest would be. What rounds to it overflows. */
+const beyondLargest = 2 ** 128;
 
 /**
  * The real that is nearest to a decimal number, given with the double that is nearest to it. To round that double is not
@@ -7,8 +9,8 @@ const fractionBits = 150;
  */
 export function nearestFloat4(decimal: string | bigint, double: number): number {
   const rounded = Math.fround(double);
-  if (rounded === double || !Number.isFinite(rounded)) return rounded;
-  const other = 2 * double - rounded;
+  if (rounded === double || Math.abs(double) >= beyondLargest) return rounded;
+  const other = 2 * double - Math.max(-beyondLargest, Math.min(rounded, beyondLargest));
   if (Math.fround(other) !== other) return rounded;
   const order = compareMagnitudes(String(decimal), double);
   if (order === 0) return rounded;
