@@ -1,4 +1,5 @@
 import { SqlError } from "#base/errors.ts";
+import type { BinaryReader } from "#sql/types/binary-reader.ts";
 import { cast } from "#sql/types/cast-table.ts";
 import { bool, bpchar, int4, int8, scalar, text, varchar } from "#sql/types/define.ts";
 import type { ArgType } from "#sql/types/define.ts";
@@ -8,6 +9,7 @@ import {
   commonNetwork,
   compareAddresses,
   formatAddress,
+  isNetwork,
   isWithin,
   parseNetworkAddress,
   withHostBits,
@@ -53,6 +55,22 @@ function shortNetwork(datum: string): string {
   return `${bytes.subarray(0, Math.max(1, Math.ceil(bits / 8))).join(".")}/${bits}`;
 }
 
+/** A stored datum that `addressOf` refuses would fail every query that compares its column. */
+function readAddress(reader: BinaryReader, name: "inet" | "cidr"): NetworkAddress {
+  const invalid = (part: string) =>
+    new SqlError("invalid_binary_representation", `invalid ${part} in external "${name}" value`);
+  const [family, bits = 0, , length] = reader.bytes(4);
+  const [expectedLength] = [...families].find(([, known]) => known === family) ?? [];
+  if (expectedLength === undefined) throw invalid("address family");
+  if (bits > 8 * expectedLength) throw invalid("bits");
+  if (length !== expectedLength) throw invalid("length");
+  const address = { bytes: Uint8Array.from(reader.bytes(length)), bits };
+  if (name === "inet" || isNetwork(address)) return address;
+  throw new SqlError("invalid_binary_representation", 'invalid external "cidr" value', {
+    detail: "Value has bits set to right of mask.",
+  });
+}
+
 function defineAddress(
   { oid }: ArgType<string>,
   name: "inet" | "cidr",
@@ -80,10 +98,7 @@ function defineAddress(
       dependsOn: "nothing",
     },
     binary: {
-      read: (reader) => {
-        const [, bits = 0, , length = 4] = reader.bytes(4);
-        return datumOf({ bytes: Uint8Array.from(reader.bytes(length)), bits });
-      },
+      read: (reader) => datumOf(readAddress(reader, name)),
       write: (datum) => {
         const { bytes, bits } = addressOf(datum);
         const head = [families.get(bytes.length) ?? 0, bits, isCidr ? 1 : 0, bytes.length];

@@ -14,6 +14,7 @@ import {
   numericInfinity,
   numericNaN,
   numericNegativeInfinity,
+  numericScaleMax,
   parseNumeric,
   pow10,
   trimScale,
@@ -38,7 +39,7 @@ const infinityScale = 0x20;
 
 /** Digits of base 10000, most significant first; weight is the power of the first. */
 function readNumeric(reader: BinaryReader): Numeric {
-  const count = reader.int16();
+  const count = reader.uint16();
   const weight = reader.int16();
   const sign = reader.uint16();
   const scale = reader.uint16();
@@ -57,6 +58,12 @@ function readNumeric(reader: BinaryReader): Numeric {
         "invalid_binary_representation",
         'invalid sign in external "numeric" value',
       );
+  }
+  if (scale > numericScaleMax) {
+    throw new SqlError(
+      "invalid_binary_representation",
+      'invalid scale in external "numeric" value',
+    );
   }
   let digits = "";
   for (let index = 0; index < count; index++) {
@@ -79,7 +86,7 @@ function readNumeric(reader: BinaryReader): Numeric {
 
 function numericHeader(count: number, weight: number, sign: number, scale: number): Buffer {
   const bytes = Buffer.allocUnsafe(8 + count * 2);
-  bytes.writeInt16BE(count, 0);
+  bytes.writeUInt16BE(count, 0);
   bytes.writeInt16BE(weight, 2);
   bytes.writeUInt16BE(sign, 4);
   bytes.writeUInt16BE(scale, 6);
