@@ -91,6 +91,23 @@ test("clients send and get rows in binary", async () => {
   );
 });
 
+test("binary values may have another database's oids for the types that users make", async () => {
+  const { run, client } = await open();
+  await run("CREATE TYPE mood AS ENUM ('a', 'b')");
+  await run("CREATE TYPE felt AS (now mood, before mood[])");
+  const session = await client.connect();
+  const { results } = await runText(session, "SELECT 'felt'::regtype::oid");
+  const type = getType(Number(results[0]?.rows[0]?.[0]));
+  const context = session.inputContext;
+  const read = (label: string) => {
+    const array = `00000001 00000000 000f0001 00000001 00000001 00000001 ${label}`;
+    const record = `00000002 000f0001 00000001 61 000f0002 00000019 ${array}`;
+    return readBinary(type, Buffer.from(record.replaceAll(" ", ""), "hex"), context);
+  };
+  expect(read("62")).toEqual(type.text.parse("(a,{b})", context, -1));
+  expect(() => read("63")).toThrow("invalid input value for enum");
+});
+
 test("what clients send keeps the rules of the domains that attributes have", async () => {
   const { run, client } = await open();
   await run("CREATE DOMAIN positive AS int CHECK (VALUE > 0)");

@@ -70,3 +70,14 @@ export class BinaryReader {
     return this.bytes(this.remaining);
   }
 }
+
+/** From here on, the oids of PostgreSQL's types differ between its releases and databases. */
+const firstUnstableOid = 10_000;
+
+/**
+ * Whether an item or a field surely has another type than expected. A binary COPY from another database has that database's
+ * oids for enums, domains and the like, so as in PostgreSQL only those of built-in types are compared.
+ */
+export function isOtherType(sentOid: number, expectedOid: number): boolean {
+  return sentOid !== expectedOid && sentOid < firstUnstableOid && expectedOid < firstUnstableOid;
+}

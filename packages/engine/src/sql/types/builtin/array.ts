@@ -2,7 +2,7 @@ import { ByteWriter } from "#base/byte-writer.ts";
 import { SqlError } from "#base/errors.ts";
 import { allSteps, stepLength, type Steps } from "#base/steps.ts";
 import { checkDimensions, formatArray, parseArray } from "#sql/types/array-text.ts";
-import type { BinaryReader } from "#sql/types/binary-reader.ts";
+import { isOtherType, type BinaryReader } from "#sql/types/binary-reader.ts";
 import { SqlArray } from "#sql/types/datum.ts";
 import type { Datum } from "#sql/types/datum.ts";
 import type { InputContext } from "#sql/types/format-settings.ts";
@@ -108,7 +108,7 @@ export function arrayBinary(element: SqlType, types: TypeDirectory): BinaryForm<
     if (depth < 0 || depth > 6) {
       throw new SqlError("invalid_binary_representation", `invalid number of dimensions: ${depth}`);
     }
-    if (sentElementOid !== element.oid) {
+    if (isOtherType(sentElementOid, element.oid)) {
       const nameOf = (oid: number) => context.catalog.typeName(oid) ?? types.nameOf(oid);
       throw new SqlError(
         "datatype_mismatch",

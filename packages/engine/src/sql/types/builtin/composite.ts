@@ -1,6 +1,6 @@
 import { SqlError, notSupported } from "#base/errors.ts";
 import type { Steps } from "#base/steps.ts";
-import type { BinaryReader } from "#sql/types/binary-reader.ts";
+import { isOtherType, type BinaryReader } from "#sql/types/binary-reader.ts";
 import { SqlRecord } from "#sql/types/datum.ts";
 import type { Datum } from "#sql/types/datum.ts";
 import { requireDomainOfPart } from "#sql/types/domain-parts.ts";
@@ -143,7 +143,7 @@ function readRecord(
   const fields = attributes.map((attribute, index) => {
     const typeOid = attribute.domain ?? attribute.typeOid;
     const sentOid = reader.uint32();
-    if (sentOid !== typeOid) {
+    if (isOtherType(sentOid, typeOid)) {
       throw new SqlError(
         "datatype_mismatch",
         `binary data has type ${sentOid} (${nameOf(sentOid)}) instead of expected ${typeOid} (${nameOf(typeOid)}) in record column ${index + 1}`,
