@@ -52,3 +52,7 @@ test.each([
   const bytes = writeBinary(getType(typeOid), parseText(typeOid, -1, text, context), context);
   expect(formatText(typeOid, parseBinary(typeOid, -1, bytes, context), context)).toBe(text);
 });
+
+test("a name has no more than 63 bytes, however it is sent", () => {
+  expect(parseBinary(oids.name, -1, Buffer.from("é".repeat(40)), context)).toBe("é".repeat(31));
+});

@@ -1,6 +1,7 @@
 import { oids } from "#sql/types/builtin-types.ts";
 import { truncateIdentifier } from "#sql/types/object-names.ts";
 import { defineType } from "#sql/types/sql-type.ts";
+import { decodeText } from "#sql/types/utf8.ts";
 import { asWritten, textBinary, textCodec, textHash, textKey, textOrder } from "./string-forms.ts";
 
 /** Names of objects: 63 bytes. A subscript gives single bytes. */
@@ -16,7 +17,7 @@ export const name = defineType<string>({
   storage: "p",
   ioPrefix: "name",
   text: { ...asWritten, parse: truncateIdentifier },
-  binary: textBinary,
+  binary: { ...textBinary, read: (reader) => truncateIdentifier(decodeText(reader.rest())) },
   order: textOrder,
   hash: textHash,
   key: textKey,
