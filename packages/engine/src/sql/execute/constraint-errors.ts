@@ -1,7 +1,7 @@
 import { SqlError } from "#base/errors.ts";
 import type { ColumnDescriptor, IndexDescriptor, TableDescriptor } from "#catalog/descriptor.ts";
 import { indexPartText } from "#sql/bind/index-text.ts";
-import type { Datum, Row } from "#sql/types/datum.ts";
+import type { Row } from "#sql/types/datum.ts";
 import type { InputContext } from "#sql/types/format-settings.ts";
 import { textExcerpt } from "#sql/types/text-excerpt.ts";
 import { formatText } from "#sql/types/text-format.ts";
@@ -108,8 +108,4 @@ function failingRow(table: TableDescriptor, row: Row, context: InputContext): st
     );
   }
   return `Failing row contains (${values.join(", ")}).`;
-}
-
-function shown(column: ColumnDescriptor, datum: Datum, context: InputContext): string {
-  return datum === null ? "null" : formatText(column.type.oid, datum, context);
 }
