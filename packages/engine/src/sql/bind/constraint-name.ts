@@ -1,3 +1,5 @@
+import { clipToBytes } from "#sql/types/characters.ts";
+
 /** Names given to constraints so far, so that those made up by rule differ. */
 export interface ConstraintNames {
   readonly schema: string;
@@ -37,10 +39,7 @@ export function fittedName([table, columns, label]: NameParts): string {
     if (first > second) first--;
     else second--;
   }
-  return [cut(table, first), cut(columns, second), label].filter((part) => part !== "").join("_");
-}
-
-/** As many whole characters as fit. */
-function cut(text: string, bytes: number): string {
-  return text.slice(0, new TextEncoder().encodeInto(text, new Uint8Array(bytes)).read);
+  return [clipToBytes(table, first), clipToBytes(columns, second), label]
+    .filter((part) => part !== "")
+    .join("_");
 }

@@ -199,3 +199,8 @@ export function chained(texts: readonly string[], separator: string): string {
   checkJoinedLength(whole.length);
   return whole;
 }
+
+/** As many whole characters as fit into so many bytes of UTF-8. */
+export function clipToBytes(text: string, bytesMax: number): string {
+  return text.slice(0, new TextEncoder().encodeInto(text, new Uint8Array(bytesMax)).read);
+}

@@ -1,4 +1,5 @@
 import { oids } from "./builtin-types.ts";
+import { clipToBytes } from "./characters.ts";
 import { Jsonb, SqlArray, type Datum, type JsonValue } from "./datum.ts";
 import type { InputContext } from "./format-settings.ts";
 import { inKeyOrder, isJsonArray, isJsonObject } from "./json-text.ts";
@@ -16,11 +17,8 @@ export function textExcerpt(
 ): string {
   // Each part takes at least a byte, so the text of that many begins as the whole one does.
   const text = formatText(typeOid, firstParts(typeOid, datum, bytesMax), context);
-  const { read } = new TextEncoder().encodeInto(
-    text.slice(0, bytesMax + 1),
-    new Uint8Array(bytesMax),
-  );
-  return read === text.length ? text : `${text.slice(0, read)}...`;
+  const clipped = clipToBytes(text, bytesMax);
+  return clipped.length === text.length ? text : `${clipped}...`;
 }
 
 function firstParts(typeOid: number, datum: Datum, count: number): Datum {
