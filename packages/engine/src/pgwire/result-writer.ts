@@ -88,15 +88,7 @@ export class ResultWriter implements ResultSink {
 
   #writeRow(type: number, row: Row, before: Uint8Array | undefined): boolean {
     assert(this.#encoder !== undefined, "columns are known before the first row");
-    const { writer } = this.#output;
-    const mark = writer.mark();
-    try {
-      this.#encoder.write(writer, row, type, before);
-    } catch (error) {
-      // Half a row must not stay in the stream before the error that follows.
-      writer.rewind(mark);
-      throw error;
-    }
+    this.#encoder.write(this.#output.writer, row, type, before);
     return this.#output.flushWhenFull();
   }
 
