@@ -4,15 +4,20 @@ const fractionBits = 150;
 const beyondLargest = 2 ** 128;
 
 /**
- * The real that is nearest to a decimal number, given with the double that is nearest to it. To round that double is not
+ * The real that is nearest to a number as it is written, given with the double that is nearest to it. To round that double is not
  * enough: it may lie half-way between two reals although the number does not, as for 7.038531e-26.
  */
-export function nearestFloat4(decimal: string | bigint, double: number): number {
+export function nearestFloat4(written: string | bigint, double: number): number {
   const rounded = Math.fround(double);
   if (rounded === double || Math.abs(double) >= beyondLargest) return rounded;
   const other = 2 * double - Math.max(-beyondLargest, Math.min(rounded, beyondLargest));
   if (Math.fround(other) !== other) return rounded;
-  const order = compareMagnitudes(String(decimal), double);
+  const text = String(written).trim();
+  const isHexadecimal = /x/i.test(text);
+  const order = compareMagnitudes(
+    isHexadecimal ? String(BigInt(text.replace(/^[+-]/, ""))) : text,
+    double,
+  );
   if (order === 0) return rounded;
   const isOtherLarger = Math.abs(other) > Math.abs(rounded);
   return order > 0 === isOtherLarger ? other : rounded;

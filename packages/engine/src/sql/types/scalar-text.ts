@@ -169,8 +169,7 @@ export function parseFloat8(text: string): number {
 
 export function parseFloat4(text: string): number {
   const value = parseFloatText(text, "real");
-  const trimmed = text.trim();
-  const rounded = /[xX]/.test(trimmed) ? Math.fround(value) : nearestFloat4(trimmed, value);
+  const rounded = nearestFloat4(text, value);
   const overflow = Math.abs(rounded) === Infinity && !/inf/i.test(text);
   if (overflow || lostAllDigits(rounded, text)) throw floatOutOfRange(text, "real");
   return rounded;
