@@ -169,6 +169,8 @@ test("knobs are listed with value, default and source", async () => {
 test.each([
   ["", "a command is missing"],
   ["topologie", "topologie is not a command"],
+  ["constructor", "constructor is not a command"],
+  ["state constructor", "one command at a time"],
   ["topology state", "one command at a time"],
   ["--frob state", "--frob is not an option"],
   ["state --target", "--target needs a value"],

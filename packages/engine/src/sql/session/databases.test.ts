@@ -92,6 +92,7 @@ test.each([
   ["CREATE DATABASE template1", '42P04 database "template1" already exists'],
   ["CREATE DATABASE a TEMPLATE b", '3D000 template database "b" does not exist'],
   ["CREATE DATABASE a ENCODING 'LATIN1'", "0A000 a database with ENCODING LATIN1 is not supported"],
+  ["CREATE DATABASE a constructor 1", '42601 option "constructor" not recognized'],
   ["CREATE DATABASE a nonsense 1", '42601 option "nonsense" not recognized'],
   ["CREATE DATABASE a OWNER nobody", '42704 role "nobody" does not exist'],
   ["BEGIN; CREATE DATABASE a", "25001 CREATE DATABASE cannot run inside a transaction block"],

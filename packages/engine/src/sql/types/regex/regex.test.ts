@@ -41,6 +41,12 @@ test.each([
   );
 });
 
+test("a named character is refused, and not taken for its letters", () => {
+  expect(() => matchesPattern("h", "[[.hyphen.]]", false)).toThrow(
+    expect.objectContaining({ code: "0A000" }),
+  );
+});
+
 test("a long list of words is not too complex for a long text", () => {
   const words = Array.from({ length: 300 }, (_, at) => `w${at}x`).join("|");
   expect(matchesPattern("w1 and so on ".repeat(5_000), `(${words})+$`, false)).toBe(false);
