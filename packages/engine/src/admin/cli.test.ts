@@ -170,7 +170,7 @@ test.each([
   ["", "a command is missing"],
   ["topologie", "topologie is not a command"],
   ["constructor", "constructor is not a command"],
-  ["state constructor", "one command at a time"],
+  ["state constructor", 'state does not know what "constructor" is'],
   ["topology state", "one command at a time"],
   ["--frob state", "--frob is not an option"],
   ["state --target", "--target needs a value"],
