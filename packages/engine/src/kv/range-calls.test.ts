@@ -1,11 +1,13 @@
 import { expect, test } from "vitest";
 import { InvariantViolation } from "#base/assert.ts";
 import { SqlError } from "#base/errors.ts";
+import { indexPrefix } from "#base/keys.ts";
 import type { GetRequest } from "#range/range-requests.ts";
 import type { HlcClock } from "#range/hlc-clock.ts";
 import type { NodeReplicas } from "#range/node-replicas.ts";
 import type { Calls } from "#runtime/calls.ts";
 import { simRuntime } from "#runtime/sim/sim-runtime.ts";
+import { SimCluster } from "#testing/sim-cluster.ts";
 import type { FurtherReads } from "./further-reads.ts";
 import { RangeCalls } from "./range-calls.ts";
 import { RemoteRequestLog } from "./remote-request-log.ts";
@@ -65,4 +67,16 @@ test("an error for the client does not stop the node; a read given up on leaves 
   const answer = Promise.resolve(rangeCalls.execute(here, get, { timeoutMs: 1_000 }));
   await expect(runtime.clock.run(answer)).rejects.toThrow("no space");
   expect(stopped).toEqual([]);
+});
+
+test("long work gives way to the statements of other nodes, but not to their polls", async () => {
+  const cluster = new SimCluster(1);
+  await cluster.bootstrap(3);
+  const { time } = cluster;
+  const { loop, clock } = cluster.node(1).running.runtime;
+  await time.run(clock.sleep(5_000));
+  expect(loop.answerCount).toBe(0);
+  const trace = { execution: "2-1", add: () => {} };
+  await time.run(cluster.kv(2).begin({ trace }).get(indexPrefix(16_384, 1)));
+  expect(loop.answerCount).toBe(1);
 });

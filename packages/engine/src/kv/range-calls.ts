@@ -209,7 +209,9 @@ export class RangeCalls {
         ? stores.replica(rangeId)?.closeFor(follower, response.timestamp)
         : undefined;
     const answer = encodeResponse({ clock: hlc.now(), response, closed });
-    if (payload.length + piecesLength(answer) <= shortCallBytesMax) runtime.loop.countAnswer();
+    // Idle nodes poll the settings and the jobs each second. No client waits for that, so long statements need not give way.
+    const isShort = payload.length + piecesLength(answer) <= shortCallBytesMax;
+    if (isShort && call.execution !== "") runtime.loop.countAnswer();
     return answer;
   }
 }

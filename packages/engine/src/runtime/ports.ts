@@ -31,7 +31,7 @@ export interface Clock {
 
 /** Divides the event loop between short requests and long work. */
 export interface LoopShare {
-  /** Of short requests, from clients and peers. */
+  /** Of short requests, from clients and for the statements of peers. */
   readonly answerCount: number;
   countAnswer(): void;
   /** Work in slices has found that such answers were given beside it. For a while, the loop is shared then. `isLong`: it has taken many slices. */
