@@ -162,15 +162,13 @@ export class MessageWriter {
     const buffer = this.#buffer;
     const from = this.#at + 4;
     let at = from;
-    let rest = value;
-    if (rest < 0) {
-      buffer[at++] = 0x2d;
-      rest = -rest;
-    }
+    if (value < 0) buffer[at++] = 0x2d;
+    // V8 divides an unsigned integer by multiplying, which halves the time.
+    let rest = Math.abs(value) >>> 0;
     let digits = 1;
     for (let bound = 10; digits < 10 && rest >= bound; bound *= 10) digits++;
     for (let place = at + digits - 1; place >= at; place--) {
-      const tens = Math.trunc(rest / 10);
+      const tens = (rest / 10) >>> 0;
       buffer[place] = 0x30 + rest - tens * 10;
       rest = tens;
     }
