@@ -45,9 +45,7 @@ export function readParameters(
     const bytes = parameters.at(at) ?? null;
     if (bytes === null) return null;
     try {
-      return parameterFormats[at] === 1
-        ? readBinary(typeOid, bytes, context)
-        : parseText(typeOid, -1, textOf(bytes, context), context.inputContext);
+      return (parameterFormats[at] === 1 ? readBinary : readText)(typeOid, bytes, context);
     } catch (error) {
       throw inParameter(error, request, at);
     }
@@ -89,9 +87,13 @@ function* readParametersInSteps(
   for (const [at, typeOid] of statement.parameterTypeOids.entries()) {
     if (at % stepValues === stepValues - 1) yield;
     const bytes = request.parameters.at(at) ?? null;
-    const read = request.parameterFormats[at] === 1 ? readBinaryInSteps : readTextInSteps;
+    const isBinary = request.parameterFormats[at] === 1;
     try {
-      values.push(bytes === null ? null : yield* read(typeOid, bytes, context));
+      if (bytes === null) values.push(null);
+      else if (mayBeLongInput(typeOid, bytes.length)) {
+        const read = isBinary ? readBinaryInSteps : readTextInSteps;
+        values.push(yield* read(typeOid, bytes, context));
+      } else values.push((isBinary ? readBinary : readText)(typeOid, bytes, context));
     } catch (error) {
       throw inParameter(error, request, at);
     }
@@ -136,6 +138,10 @@ function inParameter(error: unknown, request: BindRequest, at: number): unknown 
 function readBinary(typeOid: number, bytes: Uint8Array, context: ParameterContext): Datum {
   const { inputContext, settings } = context;
   return parseBinary(typeOid, -1, inUtf8(typeOid, bytes, settings.clientEncoding), inputContext);
+}
+
+function readText(typeOid: number, bytes: Uint8Array, context: ParameterContext): Datum {
+  return parseText(typeOid, -1, textOf(bytes, context), context.inputContext);
 }
 
 function textOf(bytes: Uint8Array, { settings }: ParameterContext): string {
