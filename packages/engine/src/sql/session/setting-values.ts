@@ -85,7 +85,7 @@ export function integerType(options: {
     minimum,
     maximum,
     normalise(name, text) {
-      const match = /^\s*([+-]?(?:\d+(?:\.\d*)?|\.\d+)(?:e[+-]?\d+)?)\s*([A-Za-z]*)$/.exec(
+      const match = /^\s*([+-]?(?:\d+(?:\.\d*)?|\.\d+)(?:[eE][+-]?\d+)?)\s*([A-Za-z]*)$/.exec(
         text.trimEnd(),
       );
       const given = match?.[2] ?? "";

@@ -131,7 +131,10 @@ function parseFloatText(text: string, typeName: string): number {
   const trimmed = text.trim();
   if (floatPattern.test(trimmed)) return Number(trimmed);
   switch (trimmed.toLowerCase()) {
+    // C's printf writes the sign of a NaN, so exported files have it.
     case "nan":
+    case "+nan":
+    case "-nan":
       return NaN;
     case "infinity":
     case "+infinity":

@@ -7,3 +7,5 @@ SELECT '7.00649232162408535461864791644e-46'::real::float8;
 SELECT '3.4028235677973366e38'::real, '-3.4028235677973366e38'::real, 'NaN'::real, '-inf'::real;
 SELECT '3.4028235677973367e38'::real;
 SELECT '1e308'::real;
+SELECT '-nan'::real, '+NaN'::float8, '-NaN'::float8 = 'nan';
+SELECT '-nan'::numeric;

@@ -172,6 +172,7 @@ SET work_mem = '64MB';
 SHOW work_mem;
 SET work_mem = 'x';
 SET nope = 1;
+SELECT set_config('lock_timeout', '1E3', true);
 SET statement_timeout = '5s';
 SHOW statement_timeout;
 RESET statement_timeout;
