@@ -29,7 +29,7 @@ import { rowOrder } from "./row-order.ts";
 import { isHeavy } from "./row-work.ts";
 import { BatchBuilder } from "./set-operators.ts";
 import { firstRows, inBatches, isAtHand, nowOrLater, shortRun } from "./short-run.ts";
-import { callTicks, ticksOf } from "./ticks.ts";
+import { callTicks, ticksOf, ticksOfRow } from "./ticks.ts";
 import { mayRunAhead } from "./waves.ts";
 
 export class ValuesOperator implements Operator {
@@ -250,9 +250,9 @@ export class ProjectSetOperator implements Operator {
           }
           if (!hasRow) break;
           output.add(made);
-          if (!output.isFull) continue;
-          yield output.take();
-          const pause = frame.run.pacer.pace();
+          const { isFull } = output;
+          if (isFull) yield output.take();
+          const pause = isFull ? frame.pacer.pace() : frame.pacer.paceAfter(ticksOfRow(made));
           if (pause !== undefined) await pause;
         }
       }
@@ -340,9 +340,9 @@ export class FunctionScanOperator implements Operator {
       if (!hasRow) break;
       if (this.#withOrdinality) made[filled] = BigInt(number);
       output.add(made);
-      if (!output.isFull) continue;
-      yield output.take();
-      const pause = frame.run.pacer.pace();
+      const { isFull } = output;
+      if (isFull) yield output.take();
+      const pause = isFull ? frame.pacer.pace() : frame.pacer.paceAfter(ticksOfRow(made));
       if (pause !== undefined) await pause;
     }
     if (!output.isEmpty) yield output.take();

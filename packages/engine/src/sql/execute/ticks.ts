@@ -1,6 +1,6 @@
 import type { Call, Expression } from "#sql/bind/expression.ts";
 import { Jsonb, SqlArray, SqlRecord, type Datum, type Row } from "#sql/types/datum.ts";
-import { Numeric } from "#sql/types/numeric.ts";
+import { coefficientBytes, Numeric } from "#sql/types/numeric.ts";
 import { StoredJsonb } from "#sql/types/stored-jsonb.ts";
 
 /*
@@ -58,8 +58,8 @@ export function ticksOfSize(size: number): number {
 }
 
 function ticksOfObject(value: Datum): number {
-  // The most common first. Its digits cannot be counted for less than a sum costs.
-  if (value instanceof Numeric) return 1;
+  // The most common first. To print or divide one takes far longer than to go over a text of its size.
+  if (value instanceof Numeric) return 1 + coefficientBytes(value);
   if (value instanceof Uint8Array) return value.length >> 2;
   // The text of a row doubles the quotes of those inside.
   if (value instanceof SqlRecord) return Math.min(1 + 2 * ticksOfRow(value.fields), 2 ** 24);

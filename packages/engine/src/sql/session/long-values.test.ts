@@ -43,3 +43,16 @@ test.each([
 ])("others have their turn within the one value of %s", async (text, readOnly) => {
   expect((await turnsOf(text)) - (await turnsOf(readOnly))).toBeGreaterThan(20);
 });
+
+test.each([
+  "SELECT n FROM many_digits",
+  "SELECT count(DISTINCT n + 1) FROM many_digits",
+  "SELECT items FROM digit_lists",
+  "SELECT document FROM digit_lists",
+  "SELECT length(l::text) FROM digit_lists l",
+  "SELECT count(*) FROM digit_lists, jsonb_array_elements_text(document)",
+])("others have their turn between numerics of many digits: %s", async (text) => {
+  await turnsOf(`CREATE TABLE IF NOT EXISTS many_digits AS SELECT 1e10000 + g AS n FROM generate_series(1, 30) g;
+    CREATE TABLE IF NOT EXISTS digit_lists AS SELECT array_agg(n) AS items, jsonb_agg(n) AS document FROM many_digits`);
+  expect(await turnsOf(text)).toBeGreaterThan(25);
+});

@@ -8,6 +8,7 @@ import { Frame } from "#sql/execute/frame.ts";
 import { rowBytes } from "#sql/execute/memory-account.ts";
 import type { Batch } from "#sql/execute/operator.ts";
 import { inSteps } from "#sql/execute/pacer.ts";
+import { ticksOfRow } from "#sql/execute/ticks.ts";
 import type { Row } from "#sql/types/datum.ts";
 import type { PlannedQuery } from "./planned-query.ts";
 import type { ResultSink } from "./protocol.ts";
@@ -130,7 +131,7 @@ export class QueryExecution {
         if (!sink.row(row)) await this.run.pacer.place.releaseWhile("client", sink.drained());
         // Whether there are more, the client asks, as it does of PostgreSQL.
         if (this.#rowsSent >= limit) return false;
-        const pause = this.run.pacer.paceAfter(row.length);
+        const pause = this.run.pacer.paceAfter(row.length + ticksOfRow(row));
         if (pause !== undefined) await pause;
       }
       if (!(await this.#pull())) return true;

@@ -5,6 +5,7 @@ import { Jsonb, SqlArray, type Datum, type Row } from "./datum.ts";
 import type { EvalContext, ScalarFunction, SetReturningFunction } from "./function.ts";
 import { itemSetSteps, knownItemSet } from "./item-set.ts";
 import { oneGoPartsMax, partsOf } from "./nested-steps.ts";
+import { coefficientBytes, Numeric } from "./numeric.ts";
 import { ifQuick } from "./patience.ts";
 import { isLargeDocument } from "./stored-jsonb.ts";
 import { longValueMin } from "./text-steps.ts";
@@ -21,9 +22,9 @@ export interface CallSizes {
   readonly longMin: number;
   /**
    * Whether arrays and documents count, too, or also all that lies in them and in rows. Most functions take less time for one than
-   * it takes to pack it. "used": the function spends patience on those that it comes to.
+   * it takes to pack it. "used": the function spends patience on those that it comes to. "digits": the bytes of numerics count.
    */
-  readonly countsParts: "none" | "used" | "outer" | "all";
+  readonly countsParts: "none" | "used" | "outer" | "all" | "digits";
 }
 
 const names = (list: string): ReadonlySet<string> => new Set(list.split(/\s+/));
@@ -40,6 +41,9 @@ const searching =
   convert_to convert_from`);
 
 const matching = /^(!?~\*?|regexp_\w+|substring)$/;
+
+/** On numerics, the work of these grows with the square or the cube of the digits. */
+const iterating = names("sqrt exp ln log log10 power pow ^ gcd lcm");
 
 /** These do more for each item of an array, or each part of a document, than it takes to pack it. */
 const writingParts = names(`to_json to_jsonb jsonb_pretty jsonb_strip_nulls hstore_to_json
@@ -87,7 +91,7 @@ export function needsItems({ name }: ScalarFunction): boolean {
   return !measuring.has(name);
 }
 
-/** No function has a lower `quickMax`, unless it gives rows. */
+/** No function of texts has a lower `quickMax`, unless it gives rows. */
 export const quickSizeMin = 1_024;
 
 const quickSizeMax = 16_384;
@@ -103,6 +107,8 @@ const ofMemberText: CallSizes = { ...ordinary, countsParts: "used" };
 const ofConversion: CallSizes = { ...ofParts, countsParts: "all" };
 /** The domain of a field can make a long value of a short one. */
 const ofRows: CallSizes = { ...ordinary, quickMax: 0 };
+/** From some 1,200 digits on. With fewer, they lose patience if their result needs many. */
+const ofDigits: CallSizes = { quickMax: 0, longMin: 1_024, countsParts: "digits" };
 
 /** Undefined: its calls are always made in one go. */
 export function callSizesOf(fn: ScalarFunction | SetReturningFunction): CallSizes | undefined {
@@ -113,6 +119,7 @@ export function callSizesOf(fn: ScalarFunction | SetReturningFunction): CallSize
   if (copying.has(name) || fn.volatility === "volatile" || fn.readsCatalog === true)
     return undefined;
   if (readsRows(fn)) return ofRows;
+  if (iterating.has(name) && argTypes[0] === oids.numeric) return ofDigits;
   if (hasParts(argTypes[0] ?? 0)) {
     if (fn.kind === "scalar" && fn.fitsItems !== undefined) return ofParts;
     const isCast = fn.kind === "scalar" && fn.isPlainCast === true && mayBeLong(fn.returnType);
@@ -185,10 +192,12 @@ const itemSize = 4;
 /** How much of the time that one go may take a call is expected to need. From 1 on, it is long. */
 export function shareOf(args: Row, { longMin, countsParts }: CallSizes): number {
   // With no share at all, it would be made without patience.
-  let size = countsParts === "used" ? 1 : 0;
+  let size = countsParts === "used" || countsParts === "digits" ? 1 : 0;
   for (const value of args) {
     if (typeof value === "string" || value instanceof Uint8Array) size += value.length;
     else if (countsParts === "none" || countsParts === "used") continue;
+    else if (countsParts === "digits")
+      size += value instanceof Numeric ? coefficientBytes(value) : 0;
     else if (countsParts === "all")
       size += (partsOf(value, oneGoPartsMax) * longMin) / oneGoPartsMax;
     else if (value instanceof SqlArray) size += itemSize * value.itemCount;

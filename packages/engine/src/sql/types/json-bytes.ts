@@ -4,7 +4,7 @@ import { stepLength, type Steps } from "#base/steps.ts";
 import { readStoredNumeric, skipStoredNumeric, storeNumeric } from "./builtin/numeric.ts";
 import type { JsonValue } from "./datum.ts";
 import { inKeyOrder, isJsonArray, isJsonObject, isLarge, jsonObject } from "./json-text.ts";
-import { Numeric } from "./numeric.ts";
+import { Numeric, partsOfCoefficient } from "./numeric.ts";
 
 /*
  * A document as it is stored: a tag, and then
@@ -152,18 +152,25 @@ export function isKeyBehind(
   return order > 0;
 }
 
-/** Passes over a value. Returns how many items and members it has, at all depths. Above `partsMax` it stops. */
-export function skipJson(reader: ByteReader, partsMax = 2 ** 30): number {
+/**
+ * Passes over a value. Returns how many items and members it has, at all depths. Above `partsMax` it stops. `weighsNumbers`: a long
+ * one counts as in `partsOfNumeric`.
+ */
+export function skipJson(reader: ByteReader, partsMax = 2 ** 30, weighsNumbers = false): number {
   const tag = reader.u8();
+  if (tag === jsonTags.number) {
+    const { offset } = reader;
+    skipStoredNumeric(reader);
+    return weighsNumbers ? partsOfCoefficient(reader.offset - offset) : 0;
+  }
   if (tag === jsonTags.string) reader.skip(reader.varint());
-  else if (tag === jsonTags.number) skipStoredNumeric(reader);
   else if (tag > jsonTags.object) throw new MalformedBytes(`jsonb tag ${tag}`);
   if (tag !== jsonTags.array && tag !== jsonTags.object) return 0;
   const count = reader.varint();
   let parts = count;
   for (let left = count; left > 0 && parts <= partsMax; left--) {
     if (tag === jsonTags.object) reader.skip(reader.varint());
-    parts += skipJson(reader, partsMax - parts);
+    parts += skipJson(reader, partsMax - parts, weighsNumbers);
   }
   return parts;
 }

@@ -4,7 +4,8 @@ import { sortedBy } from "#base/sorted-by.ts";
 import { stepLength, type Steps } from "#base/steps.ts";
 import { checkJoinedLength } from "./characters.ts";
 import type { JsonObject, JsonValue } from "./datum.ts";
-import { Numeric, formatNumeric, numericZero, parseNumeric } from "./numeric.ts";
+import { limitingZeros } from "./implied-zeros.ts";
+import { Numeric, formatNumeric, numericZero, parseNumeric, partsOfNumeric } from "./numeric.ts";
 import { compareText, utf8Length } from "./text-order.ts";
 
 /** Order of keys in a jsonb object: by length in bytes, then bytewise. */
@@ -69,6 +70,7 @@ class JsonReader {
   readonly #text: string;
   /** False: it only checks the text, and gives arrays and objects without their parts. */
   readonly #keepsParts: boolean;
+  readonly #parseNumber = limitingZeros(parseNumeric);
   #at = 0;
   #depth = 0;
   #pauseAt = stepCharacters;
@@ -342,7 +344,7 @@ class JsonReader {
           throw this.#fail(`Token "${word}" is invalid.`, word.length);
         }
         this.#at += word.length;
-        const number = this.#keepsParts ? parseNumeric(word) : numericZero;
+        const number = this.#keepsParts ? this.#parseNumber(word) : numericZero;
         if (number === undefined) throw this.#fail(`Token "${word}" is invalid.`);
         return number;
       }
@@ -462,6 +464,7 @@ export function isLarge(value: JsonValue, partsMax = stepLength): boolean {
 
 /** Stops counting soon after it is clear that there are many. */
 export function countParts(value: JsonValue, before: number, partsMax: number): number {
+  if (value instanceof Numeric) return before + partsOfNumeric(value);
   const isArray = isJsonArray(value);
   if (!isArray && !isJsonObject(value)) return before;
   let count = before + (isArray ? value.length : value.size);

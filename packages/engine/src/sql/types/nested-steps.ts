@@ -4,6 +4,7 @@ import { checkJoinedLength } from "./characters.ts";
 import { Jsonb, SqlArray, SqlRecord, type Datum } from "./datum.ts";
 import type { InputContext } from "./format-settings.ts";
 import type { ScalarFunction } from "./function.ts";
+import { Numeric, partsOfNumeric } from "./numeric.ts";
 import { completeRecord } from "./record-fields.ts";
 import { itemsInSteps } from "./stored-array.ts";
 import { partsOfDocument } from "./stored-jsonb.ts";
@@ -18,12 +19,13 @@ const partLength = 32;
 export const oneGoPartsMax = 16_384;
 
 /**
- * Of items, fields and members at all depths; a long string counts as several. What lies in an array or a row counts twice, since
+ * Of items, fields and members at all depths; a long string or numeric counts as several. What lies in an array or a row counts twice, since
  * the text of each doubles the quotes inside. Above `partsMax` it stops.
  */
 export function partsOf(datum: Datum, partsMax: number): number {
   if (typeof datum === "string" || datum instanceof Uint8Array) return datum.length / partLength;
   if (typeof datum !== "object" || datum === null) return 0;
+  if (datum instanceof Numeric) return partsOfNumeric(datum);
   if (datum instanceof Jsonb) return partsOfDocument(datum, partsMax);
   if (!(datum instanceof SqlArray || datum instanceof SqlRecord)) return 0;
   if (datum instanceof SqlArray && datum.itemCount > partsMax) return datum.itemCount;

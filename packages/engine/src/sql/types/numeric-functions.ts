@@ -26,6 +26,7 @@ import {
   quotientAt,
   significantDigitsMin,
 } from "./numeric-arithmetic.ts";
+import { losePatience } from "./patience.ts";
 
 /*
  * Roots, exponentials and logarithms on fixed-point bigints with guard digits. The scales of the
@@ -35,6 +36,9 @@ import {
 
 const guardDigits = 12;
 const resultScaleMax = 2000;
+
+/** With more digits, a series or a power takes several milliseconds. Short arguments can ask for as many, and for seconds of work. */
+const quickDigitsMax = { series: 500, power: 2_000 } as const;
 
 function clampScale(scale: number): number {
   return Math.min(Math.max(Math.trunc(scale), 0), displayScaleMax);
@@ -46,12 +50,18 @@ export function sqrtBigint(value: bigint): bigint {
   const rough = Math.sqrt(Number(value));
   let estimate = Number.isFinite(rough)
     ? BigInt(Math.ceil(rough * (1 + 2 ** -40)))
-    : 1n << BigInt((value.toString(2).length + 1) >> 1);
+    : rootOfUpperHalf(value);
   for (;;) {
     const next = (estimate + value / estimate) >> 1n;
     if (next >= estimate) return estimate;
     estimate = next;
   }
+}
+
+/** Lies above the root, and has half of its bits right. So only two steps of Newton's are made at full length. */
+function rootOfUpperHalf(value: bigint): bigint {
+  const quarterOfBits = BigInt(value.toString(16).length);
+  return (sqrtBigint(value >> (2n * quarterOfBits)) + 1n) << quarterOfBits;
 }
 
 export function sqrtNumeric(value: Numeric): Numeric {
@@ -78,6 +88,7 @@ export function rootAt(value: Numeric, scale: number): Numeric {
 
 /** exp of a fixed-point number with `digits` digits after the point, to the same precision. */
 function expFixed(value: bigint, digits: number): bigint {
+  if (digits > quickDigitsMax.series) losePatience();
   const one = pow10(digits);
   // Halve the argument until it is small, run Taylor's series, square back.
   let halvings = 0;
@@ -102,6 +113,7 @@ function expFixed(value: bigint, digits: number): bigint {
 
 /** ln of a positive fixed-point number. */
 function lnFixed(value: bigint, digits: number): bigint {
+  if (digits > quickDigitsMax.series) losePatience();
   const extra = 10;
   const work = pow10(digits + extra);
   let argument = value * pow10(extra);
@@ -355,6 +367,7 @@ function powerInteger(base: Numeric, exponent: number, scale: number): Numeric {
     guardDigits +
     Math.ceil(Math.log10(Math.abs(exponent))) +
     8;
+  if (significant > quickDigitsMax.power) losePatience();
   let result = { coefficient: 1n, scale: 0 };
   let factor = { coefficient: base.coefficient, scale: base.scale };
   for (let rest = Math.abs(exponent); rest > 0; rest = Math.floor(rest / 2)) {

@@ -84,6 +84,27 @@ describe.skipIf(oracleUrl === undefined)("numeric beside PostgreSQL", () => {
     expect(await differences(calls)).toEqual([]);
   }, 30_000);
 
+  test("so have quotients and roots of thousands of digits, also next to a power of ten", async () => {
+    const next = generator(4);
+    const long = (): string => {
+      const count = 300 + Math.floor(next() * 3_000);
+      const forms = ["9".repeat(count), `1e${count}`, `1${"0".repeat(count)}1`];
+      return forms[Math.floor(next() * 6)] ?? `${1 + Math.floor(next() * 1e9)}`.repeat(count >> 3);
+    };
+    const calls = Array.from({ length: 100 }, (): OracleCall[] => [
+      { kind: "function", name: "sqrt", args: [["numeric", long()]] },
+      {
+        kind: "operator",
+        name: "/",
+        args: [
+          ["numeric", long()],
+          ["numeric", long()],
+        ],
+      },
+    ]);
+    expect(await differences(calls.flat())).toEqual([]);
+  }, 30_000);
+
   test("powers have the same digits and scales", async () => {
     const next = generator(3);
     const calls: OracleCall[] = [];

@@ -1,6 +1,12 @@
 import { SqlError } from "#base/errors.ts";
 import { trimCharacters } from "./characters.ts";
 import { exponentialText, hasTooManyDigits, integerOfDigits } from "./digits.ts";
+import { countImpliedZeros } from "./implied-zeros.ts";
+import { spendPatience } from "./patience.ts";
+
+/** To compare bigints of different lengths takes no time, whereas to count their digits does. */
+const shortBound = 1n << 256n;
+const negativeShortBound = -shortBound;
 
 /**
  * PostgreSQL's numeric: an exact decimal with a display scale, or NaN, or an infinity.
@@ -12,11 +18,14 @@ export class Numeric {
   readonly kind: "finite" | "nan" | "infinity" | "-infinity";
   readonly coefficient: bigint;
   readonly scale: number;
+  /** The coefficient has more than some 77 digits. */
+  readonly isLong: boolean;
 
   constructor(kind: Numeric["kind"], coefficient: bigint, scale: number) {
     this.kind = kind;
     this.coefficient = coefficient;
     this.scale = scale;
+    this.isLong = coefficient >= shortBound || coefficient <= negativeShortBound;
   }
 }
 
@@ -40,14 +49,17 @@ export const exactPowersOfTen: readonly number[] = Array.from({ length: 23 }, (_
   Number(`1e${exponent}`),
 );
 
-/** For each multiple of 80 up to the largest scale, once it was needed: one value may be compared with millions. */
+/**
+ * For each multiple of 80 up to the largest scale, and of 2,048 up to the most digits, once it was needed: one value may be compared
+ * with millions. All of them take 2.5 MB.
+ */
 const largePowers = new Map<number, bigint>();
 
 export function pow10(power: number): bigint {
   const small = pow10Cached[power];
   if (small !== undefined) return small;
-  if (power > numericScaleMax) return 10n ** BigInt(power);
-  const rest = power % pow10Cached.length;
+  if (power > integerDigitsMax + numericScaleMax) return 10n ** BigInt(power);
+  const rest = power % (power > numericScaleMax ? 2_048 : pow10Cached.length);
   const large = largePowers.get(power - rest) ?? 10n ** BigInt(power - rest);
   largePowers.set(power - rest, large);
   return large * pow10(rest);
@@ -59,22 +71,15 @@ export function finiteNumeric(coefficient: bigint, scale: number): Numeric {
 
 /** Makes a result, refusing values with more digits than numeric holds. */
 export function checkedNumeric(coefficient: bigint, scale: number): Numeric {
-  // 2^435411 is just below 10^131072; most values are far from it and pass on a cheap test.
-  if (
-    scale < integerDigitsMax &&
-    coefficient < safeCoefficient &&
-    coefficient > negativeSafeCoefficient
-  ) {
-    return new Numeric("finite", coefficient, scale);
-  }
+  const value = new Numeric("finite", coefficient, scale);
+  if (!value.isLong || bigintAbs(coefficient) < safeCoefficient) return value;
   if (decimalDigits(coefficient) - scale > integerDigitsMax) throw numericOverflow();
-  return new Numeric("finite", coefficient, scale);
+  return value;
 }
 
+/** Just below 10^131072. */
 const safeCoefficient = 1n << 435_411n;
-const negativeSafeCoefficient = -safeCoefficient;
 
-/** To compare bigints of different lengths takes no time, whereas to count their digits does. */
 const sizeSteps = Array.from({ length: 11 }, (_, step) => {
   const bytes = 32 << step;
   const bound = 1n << BigInt(8 * bytes);
@@ -82,13 +87,23 @@ const sizeSteps = Array.from({ length: 11 }, (_, step) => {
 });
 
 /** What its digits take in memory, or up to twice that; 0 for fewer than 77 of them. */
-export function coefficientBytes({ coefficient }: Numeric): number {
+export function coefficientBytes({ coefficient, isLong }: Numeric): number {
+  if (!isLong) return 0;
   let found = 0;
   for (const { bytes, bound, negativeBound } of sizeSteps) {
     if (coefficient < bound && coefficient > negativeBound) break;
     found = 2 * bytes;
   }
   return found;
+}
+
+/** To write its text takes as long as for so many short items of an array or a document. */
+export function partsOfNumeric(value: Numeric): number {
+  return partsOfCoefficient(coefficientBytes(value)) + (value.scale >> 5);
+}
+
+export function partsOfCoefficient(bytes: number): number {
+  return bytes < 64 ? 0 : bytes >> 2;
 }
 
 export function numericOverflow(): SqlError {
@@ -103,7 +118,15 @@ export function bigintAbs(value: bigint): bigint {
 export function decimalDigits(value: bigint): number {
   const near = Math.abs(Number(value));
   if (near <= Number.MAX_SAFE_INTEGER) return exactPowersOfTen.findIndex((power) => near < power);
-  return value < 0n ? value.toString().length - 1 : value.toString().length;
+  const magnitude = bigintAbs(value);
+  if (near < Infinity) return magnitude.toString().length;
+  // Decimal text takes 25 ms for the longest numeric, and hexadecimal text a hundredth of that.
+  const hex = magnitude.toString(16);
+  const logarithm =
+    Math.log10(Number.parseInt(hex.slice(0, 13), 16)) + (hex.length - 13) * Math.log10(16);
+  const power = Math.round(logarithm);
+  if (Math.abs(logarithm - power) > 1e-6) return Math.ceil(logarithm);
+  return magnitude < pow10(power) ? power : power + 1;
 }
 
 /** value / divisor, rounded half away from zero. divisor is positive. */
@@ -183,6 +206,10 @@ export function trimScale(value: Numeric): Numeric {
   if (value.kind !== "finite" || value.scale === 0) return value;
   let { coefficient, scale } = value;
   if (coefficient === 0n) return numericZero;
+  while (scale >= 512 && coefficient % pow10(512) === 0n) {
+    coefficient /= pow10(512);
+    scale -= 512;
+  }
   while (scale >= 16 && coefficient % 10_000_000_000_000_000n === 0n) {
     coefficient /= 10_000_000_000_000_000n;
     scale -= 16;
@@ -213,10 +240,16 @@ export function numericFromFloat(value: number, significantDigits: number): Nume
   return trimScale(parsed ?? numericZero);
 }
 
+/** It has more digits before the point than any double, so neither they nor a division are needed to convert it. */
+export function isBeyondDoubles({ coefficient, scale, isLong }: Numeric): boolean {
+  return isLong && decimalDigits(coefficient) - scale > 309;
+}
+
 export function numericToNumber(value: Numeric): number {
   switch (value.kind) {
     case "finite":
       if (value.scale === 0) return Number(value.coefficient);
+      if (isBeyondDoubles(value)) return numericSign(value) * Infinity;
       return exactQuotient(value) ?? Number(formatNumeric(value));
     case "infinity":
       return Infinity;
@@ -238,6 +271,7 @@ export function formatNumeric(value: Numeric): string {
     return value.kind === "nan" ? "NaN" : value.kind === "infinity" ? "Infinity" : "-Infinity";
   }
   const { coefficient, scale } = value;
+  if (value.isLong) spendPatience(16 * coefficientBytes(value));
   if (scale === 0) return coefficient.toString();
   const digits = coefficient.toString();
   const start = coefficient < 0n ? 1 : 0;
@@ -295,6 +329,7 @@ function parseFinite(text: string): Numeric | undefined {
   if (scale >= 0) return checkedNumeric(coefficient, scale);
   if (coefficient === 0n) return numericZero;
   if (digits.replace(/^0+/, "").length - scale > integerDigitsMax) throw numericOverflow();
+  countImpliedZeros(-scale);
   return checkedNumeric(coefficient * pow10(-scale), 0);
 }
 

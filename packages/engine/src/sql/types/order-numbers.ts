@@ -3,7 +3,7 @@ import { KeyWriter } from "#base/key-encoding.ts";
 import { oids } from "./builtin-types.ts";
 import { comparatorFor } from "./compare.ts";
 import type { Datum } from "./datum.ts";
-import { numericToNumber, pow10, type Numeric } from "./numeric.ts";
+import { isBeyondDoubles, numericToNumber, pow10, type Numeric } from "./numeric.ts";
 import { comparePaddedText, compareText, trimTrailingSpaces } from "./text-order.ts";
 import { getType } from "./type.ts";
 
@@ -82,7 +82,9 @@ const ofNumerics: OrderNumbers = {
   learn() {},
   numberOf(value) {
     const numeric = value as Numeric;
-    if (numeric.kind !== "finite") return withoutNaN(numericToNumber(numeric));
+    if (numeric.kind !== "finite" || isBeyondDoubles(numeric)) {
+      return withoutNaN(numericToNumber(numeric));
+    }
     const { coefficient, scale } = numeric;
     return Number(
       scale > scaleMax

@@ -89,7 +89,8 @@ export class StoredJsonb extends Jsonb {
 
   hasMorePartsThan(partsMax: number): boolean {
     if (this.bytes.length <= partsMax) return false;
-    return (this.#partCount ?? skipJson(this.#reader(), partsMax)) > partsMax;
+    if (this.#partCount !== undefined && this.#partCount > partsMax) return true;
+    return skipJson(this.#reader(), partsMax, true) > partsMax;
   }
 
   /** Whether it is an object whose members are still better searched for in its bytes. */

@@ -6,6 +6,7 @@ import { isOtherType, type BinaryReader } from "#sql/types/binary-reader.ts";
 import { SqlArray } from "#sql/types/datum.ts";
 import type { Datum } from "#sql/types/datum.ts";
 import type { InputContext } from "#sql/types/format-settings.ts";
+import { limitingZeros } from "#sql/types/implied-zeros.ts";
 import { steppedDepthMax } from "#sql/types/nested-steps.ts";
 import { defineType } from "#sql/types/sql-type.ts";
 import type {
@@ -128,8 +129,9 @@ export function arrayBinary(element: SqlType, types: TypeDirectory): BinaryForm<
     }
     checkDimensions(dimensions);
     const items: Datum[] = [];
+    const readItem = limitingZeros(readField);
     for (let stepEnd = reader.remaining - stepBytes; items.length < count;) {
-      items.push(readField(element, reader, context));
+      items.push(readItem(element, reader, context));
       if (reader.remaining > stepEnd) continue;
       yield;
       stepEnd = reader.remaining - stepBytes;
@@ -212,10 +214,11 @@ export function arrayType(element: SqlType, types: TypeDirectory): SqlType {
     text: {
       parse: (source, context, typmod) => {
         const fit = typmod < 0 ? undefined : modifier?.fit(typmod, false);
-        return parseArray(source, elementOid, (item) => {
+        const parse = limitingZeros((item: string) => {
           const datum = text.parse(item, context, typmod);
           return fit === undefined ? datum : fit(datum);
         });
+        return parseArray(source, elementOid, parse);
       },
       parseInSteps: (source, context) => plainArray(source, element, context),
       formatter: (context) => {

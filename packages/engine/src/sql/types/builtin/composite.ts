@@ -5,6 +5,7 @@ import { SqlRecord } from "#sql/types/datum.ts";
 import type { Datum } from "#sql/types/datum.ts";
 import { requireDomainOfPart } from "#sql/types/domain-parts.ts";
 import type { Attribute, InputContext } from "#sql/types/format-settings.ts";
+import { limitingZeros } from "#sql/types/implied-zeros.ts";
 import { fieldTexts, splitRecordText } from "#sql/types/record-text.ts";
 import { defineType } from "#sql/types/sql-type.ts";
 import type { SqlType, TypeDirectory } from "#sql/types/sql-type.ts";
@@ -95,7 +96,12 @@ function parseRecord(
     const datum = part === null ? null : type.text.parse(part, context, attribute.typmod);
     return fitted(attribute, type, datum, context);
   };
-  const fields = splitRecordText(text, attributes.length, parse, context.isStored === true);
+  const fields = splitRecordText(
+    text,
+    attributes.length,
+    limitingZeros(parse),
+    context.isStored === true,
+  );
   return made(oid, attributes, fields);
 }
 
@@ -140,6 +146,7 @@ function readRecord(
     );
   }
   const nameOf = (typeOid: number) => context.catalog.typeName(typeOid) ?? types.nameOf(typeOid);
+  const read = limitingZeros(readField);
   const fields = attributes.map((attribute, index) => {
     const typeOid = attribute.domain ?? attribute.typeOid;
     const sentOid = reader.uint32();
@@ -150,7 +157,7 @@ function readRecord(
       );
     }
     const type = types.get(attribute.typeOid);
-    return fitted(attribute, type, readField(type, reader, context), context);
+    return fitted(attribute, type, read(type, reader, context), context);
   });
   return made(oid, attributes, fields);
 }

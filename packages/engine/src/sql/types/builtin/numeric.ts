@@ -4,6 +4,7 @@ import { SqlError } from "#base/errors.ts";
 import { bigintOf } from "#base/int64.ts";
 import type { BinaryReader } from "#sql/types/binary-reader.ts";
 import { oids } from "#sql/types/builtin-types.ts";
+import { countImpliedZeros } from "#sql/types/implied-zeros.ts";
 import {
   Numeric,
   compareNumeric,
@@ -80,6 +81,7 @@ function readNumeric(reader: BinaryReader): Numeric {
   // The digits end 4 * (count - 1 - weight) places after the point; digits beyond the scale are cut.
   const places = 4 * (count - 1 - weight);
   const shift = scale - places;
+  countImpliedZeros(Math.abs(shift));
   const coefficient = shift >= 0 ? magnitude * pow10(shift) : magnitude / pow10(-shift);
   return finiteNumeric(sign === signs.negative ? -coefficient : coefficient, scale);
 }
@@ -222,7 +224,10 @@ const modifier: TypeModifier<Numeric> = {
 };
 
 function numericHashKey(datum: Numeric): string {
-  return formatNumeric(trimScale(datum));
+  const trimmed = trimScale(datum);
+  // Decimal digits would take up to a hundred times as long.
+  const { coefficient, scale, isLong } = trimmed;
+  return isLong ? `${coefficient.toString(16)}/${scale}` : formatNumeric(trimmed);
 }
 
 /** Numbers of up to 15 digits are equal just if their doubles are, and a double is far quicker to make than a text. */

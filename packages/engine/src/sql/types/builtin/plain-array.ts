@@ -4,6 +4,7 @@ import { ChunkedList } from "#sql/types/chunked-list.ts";
 import { SqlArray } from "#sql/types/datum.ts";
 import type { Datum } from "#sql/types/datum.ts";
 import type { InputContext } from "#sql/types/format-settings.ts";
+import { limitingZeros } from "#sql/types/implied-zeros.ts";
 import type { SqlType } from "#sql/types/sql-type.ts";
 import { longValueMin } from "#sql/types/text-steps.ts";
 
@@ -21,7 +22,7 @@ export function* plainArray(
 ): Steps<SqlArray | undefined> {
   if (!text.startsWith("{") || !text.endsWith("}")) return undefined;
   const found = new ChunkedList<Datum>();
-  const read = (item: string): Datum => element.text.parse(item, context, -1);
+  const read = limitingZeros((item: string): Datum => element.text.parse(item, context, -1));
   // No thread knows the types that users have made.
   const itemLengthMax = element.text.dependsOn === "labels" ? Infinity : longValueMin;
   /** The text as far as this step may look. */

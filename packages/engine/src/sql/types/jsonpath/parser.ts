@@ -1,4 +1,5 @@
 import { SqlError } from "#base/errors.ts";
+import { limitingZeros } from "#sql/types/implied-zeros.ts";
 import { Numeric, parseNumeric } from "#sql/types/numeric.ts";
 import { negateNumeric } from "#sql/types/numeric-arithmetic.ts";
 import { int4Max, int4Min, invalidSyntax, parseInteger } from "#sql/types/scalar-text.ts";
@@ -57,6 +58,7 @@ class PathParser {
   readonly #text: string;
   readonly #scanner: PathScanner;
   #token: PathToken;
+  readonly #parseNumber = limitingZeros(parseNumeric);
   #nesting = 0;
   #filters = 0;
   #subscripts = 0;
@@ -287,7 +289,7 @@ class PathParser {
       case "variable":
         return { kind: "variable", name: text };
       case "number": {
-        const value = parseNumeric(text);
+        const value = this.#parseNumber(text);
         return value === undefined ? undefined : { kind: "literal", value };
       }
       case "word": {
