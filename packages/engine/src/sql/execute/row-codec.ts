@@ -313,6 +313,9 @@ export class TableCodec {
 
   *#valueSteps(row: Row): Steps<Uint8Array> {
     const writer = new ByteWriter(bytesExpected(row)).u8(rowFormat);
+    const requireRoom = (bytes: number): void => {
+      if (writer.length + bytes > hopelessBytes) throw rowTooLarge(this.table);
+    };
     let previousId = 0;
     for (const { id, slot, stored, isKeyOnly, writesNull } of this.#columns) {
       if (isKeyOnly) continue;
@@ -322,8 +325,8 @@ export class TableCodec {
       if (datum === null) writer.varint(tag + wire.null);
       else if (stored.writeSteps === undefined || !isLongDatum(datum)) {
         stored.write(writer, tag, datum);
-      } else yield* stored.writeSteps(writer, tag, datum);
-      if (writer.length > hopelessBytes) throw rowTooLarge(this.table);
+      } else yield* stored.writeSteps(writer, tag, datum, requireRoom);
+      requireRoom(0);
       previousId = id;
     }
     return this.#finishValue(writer);

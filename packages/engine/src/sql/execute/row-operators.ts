@@ -29,7 +29,7 @@ import { rowOrder } from "./row-order.ts";
 import { isHeavy } from "./row-work.ts";
 import { BatchBuilder } from "./set-operators.ts";
 import { firstRows, inBatches, isAtHand, nowOrLater, shortRun } from "./short-run.ts";
-import { callTicks, ticksOf, ticksOfRow } from "./ticks.ts";
+import { callTicks, lookTicksMax, ticksOf, ticksOfRow } from "./ticks.ts";
 import { mayRunAhead } from "./waves.ts";
 
 export class ValuesOperator implements Operator {
@@ -303,7 +303,8 @@ export class FunctionScanOperator implements Operator {
     if (only.item.fn.checksDomains === true) return this.run(frame);
     const set = openSource(only, frame);
     const rows: Datum[][] = [];
-    while (!(set instanceof Promise) && rows.length < shortRowsMax) {
+    let ticks = 0;
+    while (!(set instanceof Promise) && rows.length < shortRowsMax && ticks < lookTicksMax) {
       const step = set.next();
       assert(!(step instanceof Promise), "a function that checks no domains waits for a row");
       if (step.done === true) return rows;
@@ -311,6 +312,7 @@ export class FunctionScanOperator implements Operator {
       for (let slot = 0; slot < only.width; slot++) made[slot] = step.value[slot] ?? null;
       if (this.#withOrdinality) made[only.width] = BigInt(rows.length + 1);
       rows.push(made);
+      ticks += ticksOfRow(made);
     }
     return this.#batches([set], frame, rows);
   }

@@ -5,6 +5,7 @@ import { stepLength, type Steps } from "#base/steps.ts";
 import { Jsonb, SqlArray } from "#sql/types/datum.ts";
 import type { Datum } from "#sql/types/datum.ts";
 import { isLarge } from "#sql/types/json-text.ts";
+import { oneGoPartsMax, partsOf } from "#sql/types/nested-steps.ts";
 import type { ColumnLayout } from "#sql/types/sql-type.ts";
 import { StoredJsonb } from "#sql/types/stored-jsonb.ts";
 import { getType } from "#sql/types/type.ts";
@@ -25,8 +26,13 @@ export const wire = { integer: 0, fixed: 1, bytes: 2, true: 3, false: 4, null: 5
 export interface StoredDatum {
   /** `tag` is the tag without its wire. The datum is not null. */
   write(writer: ByteWriter, tag: number, datum: Datum): void;
-  /** The same in steps, for types whose values may be long. */
-  readonly writeSteps?: (writer: ByteWriter, tag: number, datum: Datum) => Steps<void>;
+  /** The same in steps, for types whose values may be long. `requireRoom` hears of bytes that are not in the writer yet. */
+  readonly writeSteps?: (
+    writer: ByteWriter,
+    tag: number,
+    datum: Datum,
+    requireRoom: (bytes: number) => void,
+  ) => Steps<void>;
   read(reader: ByteReader, wireType: number): Datum;
 }
 
@@ -52,7 +58,8 @@ export function isLongDatum(datum: Datum): boolean {
   }
   if (datum instanceof StoredJsonb) return datum.bytes.length > stepCharacters;
   if (datum instanceof Jsonb) return isLarge(datum.value);
-  return datum instanceof SqlArray && datum.itemCount > stepLength;
+  if (datum instanceof SqlArray && datum.itemCount > stepLength) return true;
+  return typeof datum === "object" && partsOf(datum, oneGoPartsMax) > oneGoPartsMax;
 }
 
 /** Passes over a payload. */
@@ -169,10 +176,14 @@ function nested(typeOid: number): StoredDatum {
   const payload = new ByteWriter(64);
   return {
     ...(codec.writeSteps !== undefined && {
-      *writeSteps(writer: ByteWriter, tag: number, datum: Datum): Steps<void> {
+      *writeSteps(writer, tag, datum, requireRoom) {
         // Other rows use `payload` between the steps.
         const own = new ByteWriter(stepCharacters);
-        yield* codec.writeSteps?.(own, datum) ?? [];
+        for (const errand of codec.writeSteps?.(own, datum) ?? []) {
+          // An array may have one long value a million times.
+          requireRoom(own.length);
+          yield errand;
+        }
         writer.varint(tag + wire.bytes);
         yield* bytesSteps(writer, own.view());
       },

@@ -48,6 +48,7 @@ test.each([
   "SELECT n FROM many_digits",
   "SELECT count(DISTINCT n + 1) FROM many_digits",
   "SELECT items FROM digit_lists",
+  "SELECT count(a) FROM (SELECT avg(1e10000 + g) AS a FROM generate_series(1, 30) g GROUP BY g) s",
   "SELECT document FROM digit_lists",
   "SELECT length(l::text) FROM digit_lists l",
   "SELECT count(*) FROM digit_lists, jsonb_array_elements_text(document)",
@@ -56,3 +57,24 @@ test.each([
     CREATE TABLE IF NOT EXISTS digit_lists AS SELECT array_agg(n) AS items, jsonb_agg(n) AS document FROM many_digits`);
   expect(await turnsOf(text)).toBeGreaterThan(25);
 });
+
+test.each([
+  ["an array", "items", (array: string) => array],
+  ["a row with an array", "holder", (array: string) => `ROW(${array})::holder`],
+])(
+  "%s of a few long items is stored in steps, and only as far as its row may go",
+  async (_, column, valueOf) => {
+    await turnsOf(`DROP TABLE IF EXISTS padded, holder; CREATE TABLE holder (items text[]);
+    CREATE TABLE padded (items text[], holder holder)`);
+    const valueWith = (count: number) =>
+      valueOf(`array_fill(repeat('a', 1000000), ARRAY[${count}])`);
+    const insert = (count: number) => `INSERT INTO padded (${column}) VALUES (${valueWith(count)})`;
+    expect(await turnsOf(insert(12))).toBeGreaterThan(12);
+    const { results } = await runText(session, `SELECT ${column} = ${valueWith(12)} FROM padded`);
+    expect(results[0]?.rows).toEqual([["t"]]);
+    clock.turns = 0;
+    expect((await runText(session, insert(120))).error).toMatchObject({ code: "54000" });
+    // It gives up after 32 MB, and each item that is written takes a turn or more.
+    expect(clock.turns).toBeLessThan(120);
+  },
+);

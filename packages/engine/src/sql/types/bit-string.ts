@@ -73,7 +73,7 @@ export function combineBits(operation: keyof typeof combine, left: string, right
 
 export function invertBits(bits: string): string {
   const digits = Buffer.from(bits, "latin1");
-  for (const [at, digit] of digits.entries()) digits[at] = digit ^ 1;
+  for (let at = 0; at < digits.length; at++) digits[at] = (digits[at] ?? 0) ^ 1;
   return digits.toString("latin1");
 }
 

@@ -128,8 +128,9 @@ export function callSizesOf(fn: ScalarFunction | SetReturningFunction): CallSize
   if (!argTypes.some(mayBeLong)) return undefined;
   if (searching.has(name)) return ofSearch;
   if (!matching.test(name)) return ordinary;
-  // The others of these names take a part by its place, or turn bits over.
-  return argTypes.length > 1 && argTypes[1] !== oids.int4 ? ofMatch : undefined;
+  // The others of these names turn bits over, or take a part by its place.
+  if (argTypes.length === 1) return ofSearch;
+  return argTypes[1] === oids.int4 ? undefined : ofMatch;
 }
 
 /** Of which stored documents a function needs all at this place of its arguments. Those with other sizes than `ofUsedParts` see to that themselves. */

@@ -24,7 +24,7 @@ import { addToTimestamp, addToTimestamptz } from "./datetime-arithmetic.ts";
 import { intervalSpan } from "./interval-arithmetic.ts";
 import { binaryForm, textualForm, type JsonForm } from "./json-form.ts";
 import { isJsonArray, isJsonObject } from "./json-text.ts";
-import { lazyMap } from "./lazy-map.ts";
+import { lazyMap, mapOneByOne } from "./lazy-map.ts";
 import { numericOne, compareNumeric, numericSign } from "./numeric.ts";
 import type { Numeric } from "./numeric.ts";
 import { addNumeric } from "./numeric-arithmetic.ts";
@@ -153,8 +153,11 @@ function jsonSets<T extends Datum>(form: JsonForm<T>): SetReturningFunction[] {
   // The two types complain in words of their own.
   const isBinary = prefix === "jsonb";
   // A part of a `json` may be an error, which PostgreSQL raises before it gives any row.
-  const rowsOf = <Part>(parts: Iterable<Part>, make: (part: Part) => Row): Iterable<Row> =>
-    isBinary ? lazyMap(parts, make) : [...parts].map(make);
+  const rowsOf = <Part>(
+    parts: Iterable<Part>,
+    make: (part: Part) => Row,
+    map = lazyMap,
+  ): Iterable<Row> => (isBinary ? map(parts, make) : [...parts].map(make));
   const items = (document: T, functionName: string): Iterable<T> => {
     const value = form.read(document);
     if (isJsonArray(value)) return form.items(document);
@@ -191,7 +194,8 @@ function jsonSets<T extends Datum>(form: JsonForm<T>): SetReturningFunction[] {
       `${elements}_text`,
       [type],
       text,
-      (document) => rowsOf(items(document, `${elements}_text`), (item) => [asText(item)]),
+      (document) =>
+        rowsOf(items(document, `${elements}_text`), (item) => [asText(item)], mapOneByOne),
       { columns: [{ name: "value", typeOid: oids.text }] },
     ),
     setReturning(each, [type], record, (document) => members(document, each), {
@@ -201,7 +205,12 @@ function jsonSets<T extends Datum>(form: JsonForm<T>): SetReturningFunction[] {
       `${each}_text`,
       [type],
       record,
-      (document) => rowsOf(members(document, `${each}_text`), ([key, item]) => [key, asText(item)]),
+      (document) =>
+        rowsOf(
+          members(document, `${each}_text`),
+          ([key, item]) => [key, asText(item)],
+          mapOneByOne,
+        ),
       { columns: pair(oids.text) },
     ),
     setReturning(keys, [type], text, (document) => {

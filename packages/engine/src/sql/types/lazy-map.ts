@@ -8,6 +8,14 @@ export function lazyMap<Item, Result>(
 ): Iterable<Result> {
   if (Array.isArray(items) && items.length <= eagerItemsMax)
     return items.map((item: Item) => make(item));
+  return mapOneByOne(items, make);
+}
+
+/** The same for items of which a few may take long. */
+export function mapOneByOne<Item, Result>(
+  items: Iterable<Item>,
+  make: (item: Item) => Result,
+): Iterable<Result> {
   return new Mapped(items[Symbol.iterator](), make);
 }
 

@@ -1,7 +1,7 @@
 import fc from "fast-check";
 import { expect, test } from "vitest";
 import { sqrtBigint } from "./numeric-functions.ts";
-import { decimalDigits, finiteNumeric, pow10, trimScale } from "./numeric.ts";
+import { compareNumeric, decimalDigits, finiteNumeric, pow10, trimScale } from "./numeric.ts";
 
 /** Also those next to a power of ten, where a logarithm cannot tell on which side they lie. */
 const longIntegers = fc
@@ -42,4 +42,22 @@ test.each([15, 511, 512, 1_041])("%i zeros at the end of a fraction are dropped"
   const trimmed = (scale: number) => trimScale(finiteNumeric(70n * pow10(zeros), scale));
   expect(trimmed(zeros)).toEqual(finiteNumeric(70n, 0));
   expect(trimmed(zeros + 3)).toEqual(finiteNumeric(7n, 2));
+});
+
+test("numerics of any lengths and scales are in the order of their values", () => {
+  const coefficients = fc.oneof(
+    fc.bigInt(-3n, 3n),
+    fc
+      .tuple(fc.bigInt(-3n, 3n), fc.constantFrom(78, 79, 90))
+      .map(([first, zeros]) => first * pow10(zeros)),
+  );
+  const numerics = fc.tuple(coefficients, fc.constantFrom(0, 1, 12, 90));
+  fc.assert(
+    fc.property(numerics, numerics, (left, right) => {
+      const difference = left[0] * pow10(right[1]) - right[0] * pow10(left[1]);
+      const order = compareNumeric(finiteNumeric(...left), finiteNumeric(...right));
+      expect(order).toBe(Math.sign(Number(difference)));
+    }),
+    { seed: 3, numRuns: 3_000 },
+  );
 });

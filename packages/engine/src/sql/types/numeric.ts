@@ -169,6 +169,12 @@ export function compareNumeric(left: Numeric, right: Numeric): number {
   }
   let a = left.coefficient;
   let b = right.coefficient;
+  if (left.scale !== right.scale && (left.isLong || right.isLong)) {
+    // To bring a long one to the other's scale takes milliseconds, and it may be compared with millions.
+    const [coarse, fine] = left.scale < right.scale ? [a, b] : [b, a];
+    const outweighs = fine < 0n ? coarse < fine || coarse > -fine : coarse > fine || coarse < -fine;
+    if (outweighs) return left.scale < right.scale ? numericSign(left) : -numericSign(right);
+  }
   if (left.scale < right.scale) a *= pow10(right.scale - left.scale);
   else if (right.scale < left.scale) b *= pow10(left.scale - right.scale);
   return a < b ? -1 : a > b ? 1 : 0;

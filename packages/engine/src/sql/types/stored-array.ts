@@ -15,6 +15,9 @@ type Dimensions = SqlArray["dimensions"];
 /** To decode so many items takes up to 15 ms. */
 export const decodedItemsMax = 16_384;
 
+/** Of long items that are written in one step. */
+const stepBytes = 256 * 1024;
+
 /**
  * A long array of a stored row, left in its bytes until its items are needed. Many statements want only its length, or store it again as it is.
  * Invariant: it has either the bytes or the items.
@@ -103,9 +106,12 @@ export function arrayCodec(elementOid: number, element: ValueCodec): ValueCodec<
     },
     *writeSteps(writer, array) {
       if (begin(writer, array)) return;
+      let stepEnd = writer.length + stepBytes;
       for (const [at, item] of (yield* itemsInSteps(array)).entries()) {
         writeItem(writer, item);
-        if (at % stepLength === stepLength - 1) yield;
+        if (at % stepLength < stepLength - 1 && writer.length < stepEnd) continue;
+        stepEnd = writer.length + stepBytes;
+        yield;
       }
     },
     read: (reader) => readRest(reader, readDimensions(reader)),

@@ -235,6 +235,8 @@ export class Grouping {
       }
       for (const bits of groupingBits) row[slot++] = bits;
       rows.push(row);
+      const pause = this.#frame.pacer.paceAfter(ticksOfRow(row));
+      if (pause !== undefined) await pause;
     }
     return rows;
   }

@@ -76,6 +76,18 @@ export function recordCodec(types: TypeDirectory, typeOid?: number): ValueCodec<
         if (field !== null) codecOf(types.get(fieldOid)).write(writer, field);
       }
     },
+    *writeSteps(writer, { fields, fieldTypeOids }) {
+      writer.varint(fields.length);
+      for (const [index, field] of fields.entries()) {
+        const fieldOid = fieldTypeOids[index] ?? oids.unknown;
+        writer.varint(fieldOid).boolean(field !== null);
+        if (field === null) continue;
+        const codec = codecOf(types.get(fieldOid));
+        if (codec.writeSteps === undefined) codec.write(writer, field);
+        else yield* codec.writeSteps(writer, field);
+        yield;
+      }
+    },
     read: (reader) => {
       const length = reader.varint();
       const fields: Datum[] = [];
