@@ -1,4 +1,5 @@
-import { beforeAll, expect, test } from "vitest";
+import { beforeAll, expect, onTestFinished, test, vi } from "vitest";
+import { ByteWriter } from "#base/byte-writer.ts";
 import { SimClock } from "#runtime/sim/sim-clock.ts";
 import { simRuntime } from "#runtime/sim/sim-runtime.ts";
 import { MemoryKv } from "#testing/memory-kv.ts";
@@ -45,17 +46,24 @@ test.each([
 });
 
 test.each([
-  "SELECT n FROM many_digits",
-  "SELECT count(DISTINCT n + 1) FROM many_digits",
-  "SELECT items FROM digit_lists",
-  "SELECT count(a) FROM (SELECT avg(1e10000 + g) AS a FROM generate_series(1, 30) g GROUP BY g) s",
-  "SELECT document FROM digit_lists",
-  "SELECT length(l::text) FROM digit_lists l",
-  "SELECT count(*) FROM digit_lists, jsonb_array_elements_text(document)",
+  "SELECT n FROM numbers",
+  "SELECT count(DISTINCT n + more) FROM (SELECT n FROM numbers LIMIT 1) s, generate_series(1, 30) more",
+  "SELECT count(a) FROM (SELECT avg((SELECT n FROM numbers LIMIT 1)) AS a FROM generate_series(1, 30) g GROUP BY g) s",
+  "COPY lists (items) TO STDOUT",
+  "COPY lists (document) TO STDOUT",
+  "SELECT length(l::text) FROM lists l",
+  "SELECT count(*) FROM lists, jsonb_array_elements_text(document)",
+  "SELECT count(*) FROM lists, jsonb_each_text(object)",
 ])("others have their turn between numerics of many digits: %s", async (text) => {
-  await turnsOf(`CREATE TABLE IF NOT EXISTS many_digits AS SELECT 1e10000 + g AS n FROM generate_series(1, 30) g;
-    CREATE TABLE IF NOT EXISTS digit_lists AS SELECT array_agg(n) AS items, jsonb_agg(n) AS document FROM many_digits`);
-  expect(await turnsOf(text)).toBeGreaterThan(25);
+  const turnsWith = async (digits: number): Promise<number> => {
+    await turnsOf(`DROP TABLE IF EXISTS numbers, lists;
+      CREATE TABLE numbers AS SELECT g, 1e${digits} + g AS n FROM generate_series(1, 30) g;
+      CREATE TABLE lists AS SELECT array_agg(n) AS items, jsonb_agg(n) AS document, jsonb_object_agg(g, n) AS object FROM numbers`);
+    // The first run makes the plan.
+    await turnsOf(text);
+    return turnsOf(text);
+  };
+  expect((await turnsWith(10_000)) - (await turnsWith(10))).toBeGreaterThanOrEqual(30);
 });
 
 test.each([
@@ -67,14 +75,34 @@ test.each([
     await turnsOf(`DROP TABLE IF EXISTS padded, holder; CREATE TABLE holder (items text[]);
     CREATE TABLE padded (items text[], holder holder)`);
     const valueWith = (count: number) =>
-      valueOf(`array_fill(repeat('a', 1000000), ARRAY[${count}])`);
+      valueOf(`array_fill(repeat('a', 500000), ARRAY[${count}])`);
     const insert = (count: number) => `INSERT INTO padded (${column}) VALUES (${valueWith(count)})`;
-    expect(await turnsOf(insert(12))).toBeGreaterThan(12);
-    const { results } = await runText(session, `SELECT ${column} = ${valueWith(12)} FROM padded`);
-    expect(results[0]?.rows).toEqual([["t"]]);
-    clock.turns = 0;
-    expect((await runText(session, insert(120))).error).toMatchObject({ code: "54000" });
-    // It gives up after 32 MB, and each item that is written takes a turn or more.
-    expect(clock.turns).toBeLessThan(120);
+    await turnsOf(`${insert(1)}; DELETE FROM padded`);
+    const [ofOne, ofMany] = [await turnsOf(insert(1)), await turnsOf(insert(13))];
+    expect(ofMany - ofOne).toBeGreaterThanOrEqual(12);
+    const { results } = await runText(
+      session,
+      `SELECT ${column} = ${valueWith(13)} FROM padded ORDER BY 1`,
+    );
+    expect(results[0]?.rows).toEqual([["f"], ["t"]]);
+    const written = vi.spyOn(ByteWriter.prototype, "string");
+    onTestFinished(() => written.mockRestore());
+    expect((await runText(session, insert(100))).error).toMatchObject({ code: "54000" });
+    // It gives up after 32 MiB.
+    expect(written.mock.calls.filter(([text]) => text.length === 500_000)).toHaveLength(68);
+  },
+);
+
+test.each(["document", "pairs"])(
+  "others have their turn between the long strings of %s",
+  async (column) => {
+    const turnsWith = async (length: number): Promise<number> => {
+      await turnsOf(`CREATE EXTENSION IF NOT EXISTS hstore; DROP TABLE IF EXISTS strings;
+      CREATE TABLE strings AS SELECT jsonb_agg(s) AS document, hstore(array_agg(g::text), array_agg(s)) AS pairs
+      FROM generate_series(1, 12) g, repeat('a', ${length}) s`);
+      await turnsOf(`COPY strings (${column}) TO STDOUT`);
+      return turnsOf(`COPY strings (${column}) TO STDOUT`);
+    };
+    expect((await turnsWith(300_000)) - (await turnsWith(3))).toBeGreaterThanOrEqual(11);
   },
 );

@@ -33,7 +33,7 @@ const names = (list: string): ReadonlySet<string> => new Set(list.split(/\s+/));
 const copying =
   names(`= <> < <= > >= || ^@ length char_length character_length octet_length bit_length left right substr
   starts_with concat concat_ws repeat lpad rpad ascii get_byte get_bit set_byte set_bit pg_typeof pg_column_size num_nulls
-  num_nonnulls jsonb_build_object jsonb_build_array`);
+  num_nonnulls jsonb_build_object jsonb_build_array array_fill`);
 
 /** These take up to some 10 ns for a character, and others ten times as long. */
 const searching =

@@ -53,8 +53,10 @@ export function* pack(datum: Datum): Steps<Parcel> {
     const { elementTypeOid, dimensions } = datum;
     const items = yield* itemsInSteps(datum);
     const runs: Uint8Array[] = [];
-    for (let at = 0; at < items.length; at += runItems) {
-      runs.push(runOf([items.slice(at, at + runItems)]));
+    for (let at = 0; at < items.length;) {
+      const end = endOfRun(items, at);
+      runs.push(runOf([items.slice(at, end)]));
+      at = end;
       yield;
     }
     return { kind: "array", elementTypeOid, dimensions, length: items.length, runs };
@@ -63,6 +65,17 @@ export function* pack(datum: Datum): Steps<Parcel> {
     return { kind: "document", text: yield* documentTextSteps(datum) };
   }
   return { kind: "other", run: runOf([[datum]]) };
+}
+
+/** A run ends with the item that makes it long. */
+function endOfRun(items: Row, start: number): number {
+  const endMax = Math.min(items.length, start + runItems);
+  let end = start;
+  for (let length = 0; end < endMax && length < longValueMin; end++) {
+    const item = items[end];
+    if (typeof item === "string" || item instanceof Uint8Array) length += item.length;
+  }
+  return end;
 }
 
 export function* unpack(parcel: Parcel): Steps<Datum> {

@@ -1,6 +1,7 @@
 import { SqlError } from "#base/errors.ts";
 import { stepLength, type Steps } from "#base/steps.ts";
 import { chained, escapeQuotes } from "./characters.ts";
+import { longValueMin } from "./text-steps.ts";
 
 export type Pair = readonly [key: string, value: string | null];
 
@@ -91,12 +92,15 @@ function quoted(word: string | null): string {
 export function* formatPairs(pairs: Iterable<Pair>): Steps<string> {
   const steps: string[] = [];
   let step: string[] = [];
+  let length = 0;
   for (const [key, value] of pairs) {
-    if (step.length === stepLength) {
+    if (step.length === stepLength || length >= longValueMin) {
       steps.push(step.join(", "));
       step = [];
+      length = 0;
       yield;
     }
+    length += key.length + (value?.length ?? 0);
     step.push(`${quoted(key)}=>${quoted(value)}`);
   }
   return chained([...steps, step.join(", ")], ", ");

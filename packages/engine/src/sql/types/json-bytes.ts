@@ -3,7 +3,14 @@ import type { ByteWriter } from "#base/byte-writer.ts";
 import { stepLength, type Steps } from "#base/steps.ts";
 import { readStoredNumeric, skipStoredNumeric, storeNumeric } from "./builtin/numeric.ts";
 import type { JsonValue } from "./datum.ts";
-import { inKeyOrder, isJsonArray, isJsonObject, isLarge, jsonObject } from "./json-text.ts";
+import {
+  inKeyOrder,
+  isJsonArray,
+  isJsonObject,
+  isLarge,
+  jsonObject,
+  partsOfString,
+} from "./json-text.ts";
 import { Numeric, partsOfCoefficient } from "./numeric.ts";
 
 /*
@@ -153,24 +160,28 @@ export function isKeyBehind(
 }
 
 /**
- * Passes over a value. Returns how many items and members it has, at all depths. Above `partsMax` it stops. `weighsNumbers`: a long
- * one counts as in `partsOfNumeric`.
+ * Passes over a value. Returns how many items and members it has, at all depths. Above `partsMax` it stops. `weighs`: long strings
+ * and numbers count as in `countParts`.
  */
-export function skipJson(reader: ByteReader, partsMax = 2 ** 30, weighsNumbers = false): number {
+export function skipJson(reader: ByteReader, partsMax = 2 ** 30, weighs = false): number {
   const tag = reader.u8();
+  if (tag === jsonTags.string) {
+    const length = reader.varint();
+    reader.skip(length);
+    return weighs ? partsOfString(length) : 0;
+  }
   if (tag === jsonTags.number) {
     const { offset } = reader;
     skipStoredNumeric(reader);
-    return weighsNumbers ? partsOfCoefficient(reader.offset - offset) : 0;
+    return weighs ? partsOfCoefficient(reader.offset - offset) : 0;
   }
-  if (tag === jsonTags.string) reader.skip(reader.varint());
-  else if (tag > jsonTags.object) throw new MalformedBytes(`jsonb tag ${tag}`);
+  if (tag > jsonTags.object) throw new MalformedBytes(`jsonb tag ${tag}`);
   if (tag !== jsonTags.array && tag !== jsonTags.object) return 0;
   const count = reader.varint();
   let parts = count;
   for (let left = count; left > 0 && parts <= partsMax; left--) {
     if (tag === jsonTags.object) reader.skip(reader.varint());
-    parts += skipJson(reader, partsMax - parts, weighsNumbers);
+    parts += skipJson(reader, partsMax - parts, weighs);
   }
   return parts;
 }

@@ -462,15 +462,21 @@ export function isLarge(value: JsonValue, partsMax = stepLength): boolean {
   return countParts(value, 0, partsMax) > partsMax;
 }
 
-/** Stops counting soon after it is clear that there are many. */
+/** What a string of a document counts for, beside its place there. */
+export function partsOfString(length: number): number {
+  return length >> 8;
+}
+
+/** A long string or number counts as several. Stops counting soon after it is clear that there are many. */
 export function countParts(value: JsonValue, before: number, partsMax: number): number {
+  if (typeof value === "string") return before + partsOfString(value.length);
   if (value instanceof Numeric) return before + partsOfNumeric(value);
   const isArray = isJsonArray(value);
   if (!isArray && !isJsonObject(value)) return before;
   let count = before + (isArray ? value.length : value.size);
   for (const item of value.values()) {
     if (count > partsMax) break;
-    if (typeof item === "object" && item !== null) count = countParts(item, count, partsMax);
+    count = countParts(item, count, partsMax);
   }
   return count;
 }

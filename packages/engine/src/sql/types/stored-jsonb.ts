@@ -148,8 +148,7 @@ export class StoredJsonb extends Jsonb {
     const { length } = this.bytes;
     // Long strings are sooner quoted by the runtime.
     const isDirect =
-      this.#decoded === undefined &&
-      (length <= formattedBytesMax || this.hasMorePartsThan(length / 256));
+      this.#decoded === undefined && (length <= formattedBytesMax || this.partCount > length / 256);
     const text = isDirect ? formatStoredJson(this.#reader()) : undefined;
     return text ?? formatJson(this.value);
   }
