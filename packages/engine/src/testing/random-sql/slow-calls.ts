@@ -49,6 +49,8 @@ export function* slowCalls(seed: number, untilMs: number): Iterable<SlowCall | u
 function formsOf(fn: Callable): readonly { fn: Callable; argTypes: readonly number[] }[] {
   const isOpen = (oid: number): boolean => isPolymorphic(oid) || oid === oids.any;
   if (!fn.argTypes.some(isOpen)) return [{ fn, argTypes: fn.argTypes }];
+  // There are no long arguments of these types.
+  if ([...fn.argTypes, fn.returnType].some((oid) => getType(oid).name.endsWith("range"))) return [];
   return [oids.int4, oids.text, oids.numeric, oids.jsonb].flatMap((element) => {
     const settled = (oid: number): number => {
       if (!isOpen(oid)) return oid;
