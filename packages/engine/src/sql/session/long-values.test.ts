@@ -106,3 +106,16 @@ test.each(["document", "pairs"])(
     expect((await turnsWith(300_000)) - (await turnsWith(3))).toBeGreaterThanOrEqual(11);
   },
 );
+
+test.each([0, 70_000])(
+  "the large exponents of a row's fields count together, beside a text of %i",
+  async (length) => {
+    const fields = Array.from({ length: 11 }, (_, at) => `n${at} numeric`).join();
+    await turnsOf(`DROP TYPE IF EXISTS wide; CREATE TYPE wide AS (note text, ${fields})`);
+    const read = async (last: string) => {
+      const text = `(${"a".repeat(length)},${"1e100000,".repeat(10)}${last})`;
+      return (await runText(session, `SELECT ('${text}'::wide).n10 > 0`)).error?.code;
+    };
+    expect([await read("1"), await read("1e100000")]).toEqual([undefined, "54000"]);
+  },
+);

@@ -117,6 +117,9 @@ function* recordSteps(
   if (text.length < longFieldMin) return undefined;
   const attributes = attributesOf(oid, context);
   const fields: Datum[] = [];
+  const parse = limitingZeros((type: SqlType, part: string, typmod: number) =>
+    type.text.parse(part, context, typmod),
+  );
   for (const part of fieldTexts(text, attributes.length, context.isStored === true)) {
     yield;
     const attribute = attributes[fields.length];
@@ -125,7 +128,7 @@ function* recordSteps(
     const isLong = part !== null && part.length >= longFieldMin;
     const steps = isLong ? type.text.parseInSteps?.(part, context) : undefined;
     let datum = (steps && (yield* steps)) ?? null;
-    if (part !== null) datum ??= type.text.parse(part, context, attribute.typmod);
+    if (part !== null) datum ??= parse(type, part, attribute.typmod);
     fields.push(fitted(attribute, type, datum, context));
   }
   return made(oid, attributes, fields);
