@@ -147,8 +147,11 @@ export class StoredJsonb extends Jsonb {
   format(): string {
     const { length } = this.bytes;
     // Long strings are sooner quoted by the runtime.
+    const partsMin = length / 256;
     const isDirect =
-      this.#decoded === undefined && (length <= formattedBytesMax || this.partCount > length / 256);
+      this.#decoded === undefined &&
+      (length <= formattedBytesMax ||
+        (this.#partCount ?? skipJson(this.#reader(), partsMin)) > partsMin);
     const text = isDirect ? formatStoredJson(this.#reader()) : undefined;
     return text ?? formatJson(this.value);
   }
