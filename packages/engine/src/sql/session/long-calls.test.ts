@@ -211,6 +211,17 @@ test.each([
   ["DECLARE", `DECLARE c CURSOR FOR SELECT ${holds("'ab '")}; FETCH c`],
   ["CREATE TABLE AS", `CREATE TABLE u AS SELECT ${holds("'ab '")} AS b; TABLE u`],
   ["FROM", `SELECT count(*), max(w) FROM t, string_to_table(${long()}, repeat(v, 40)) w`],
+  ...[
+    "gcd(7 ^ 3000::numeric, 11 ^ 3000::numeric + k)",
+    "lcm(1e3000 + k, 1e2900 - 7)",
+    "sqrt(1e20000 + k)",
+    "power(1.0001, 100000000 * k)",
+    "1.0001 ^ 100000000",
+    "exp(5000.0 * k)",
+    "ln(1e-900 + k)",
+    "log(1e-900 + k, 3)",
+    "length(~k::bit(3000000))",
+  ].map((call): [string, string] => [call, `SELECT ${call} FROM t WHERE id = 1`]),
 ])("a long call goes to a thread, and a cancel ends it: %s", async (_, text) => {
   whileBusy = () => session.cancel(new SqlError("query_canceled", "canceled"));
   expect(await outcomeOf(text)).toBe("57014 canceled");
@@ -374,26 +385,7 @@ test.each([
   expect(jobCount).toBeGreaterThan(0);
 });
 
-test.each([
-  "gcd(7 ^ 3000::numeric, 11 ^ 3000::numeric + k)",
-  "lcm(1e3000 + k, 1e2900 - 7)",
-  "sqrt(1e20000 + k)",
-  "power(1.0001, 100000000 * k)",
-  "1.0001 ^ 100000000",
-  "exp(5000.0 * k)",
-  "ln(1e-900 + k)",
-  "log(1e-900 + k, 3)",
-])("a numeric function that needs many digits goes to a thread: %s", async (value) => {
-  const text = `SELECT ${value} FROM t WHERE id = 1`;
-  whileBusy = () => session.cancel(new SqlError("query_canceled", "canceled"));
-  expect(await outcomeOf(text)).toBe("57014 canceled");
-  whileBusy = undefined;
-  const outcome = await outcomeOf(text);
-  expect(outcome).toBeInstanceOf(Array);
-  expect(outcome).toEqual(await outcomeOf(text, threadless));
-});
-
-test("those on usual numerics need none", async () => {
+test("functions of usual numerics need no thread", async () => {
   const text =
     "SELECT 1.05 ^ (360 * k), sqrt(1e70 * k), ln(k / 3.0), exp(700.0 * k), gcd(1e30, k * 6.0) FROM t";
   expect(await outcomeOf(text)).toHaveLength(4);
