@@ -135,6 +135,11 @@ export class ByteReader {
     this.#take(length);
   }
 
+  /** What has been read since it was at this offset is to be read again. */
+  goBackTo(offset: number): void {
+    this.#offset = offset;
+  }
+
   #takeWide(): DataView {
     const at = this.#take(8);
     wide.setUint32(0, uint32At(this.#buffer, at));

@@ -1,6 +1,8 @@
 import { assert } from "#base/assert.ts";
 import { SqlError } from "#base/errors.ts";
 import type { ClientEncoding } from "#sql/types/client-encoding.ts";
+import type { StoredPrinter } from "#sql/types/sql-type.ts";
+import { printedBytesExpected } from "#sql/types/stored-text.ts";
 
 const chunkBytesMin = 4 * 1024;
 const chunkBytesMax = 64 * 1024;
@@ -138,6 +140,18 @@ export class MessageWriter {
     this.#at += 4;
     if (!this.#shortAscii(value)) this.#at += this.#buffer.write(value, this.#at, "utf8");
     this.#view.setInt32(lengthAt, this.#at - lengthAt - 4);
+  }
+
+  /** The same for the value at a place of a stored row. False, with nothing written, if it has to be decoded for that. */
+  printedValue(print: StoredPrinter, stored: Uint8Array, place: number): boolean {
+    if (this.encoding !== undefined) return false;
+    this.#reserve(4 + printedBytesExpected(place));
+    const from = this.#at + 4;
+    const end = print(stored, place, this.#buffer, from);
+    if (end === -1) return false;
+    this.#view.setInt32(this.#at, end - from);
+    this.#at = end;
+    return true;
   }
 
   /** Writes a text that is the same in all encodings, if it is so short that a loop beats the call out of JavaScript. */

@@ -23,6 +23,7 @@ const allBinary = [1] as const;
 
 /** Turns what a session reports into messages. One per connection; `begin` starts each call. */
 export class ResultWriter implements ResultSink {
+  readonly takesPlaces = true;
   readonly #output: Output;
   readonly #context: () => InputContext;
   readonly #nextCopyPiece: (signal: AbortSignal) => Promise<Uint8Array | undefined>;

@@ -6,17 +6,25 @@ import { timestampInfinity } from "#sql/types/datum.ts";
 import type { Datum, Row } from "#sql/types/datum.ts";
 import type { InputContext } from "#sql/types/format-settings.ts";
 import { PreparedRow } from "#sql/types/prepared-row.ts";
+import type { StoredPrinter } from "#sql/types/sql-type.ts";
+import { storedRowOf } from "#sql/types/stored-text.ts";
 import { writeBinary } from "#sql/types/type-parts.ts";
 import type { SqlType } from "#sql/types/type.ts";
+import { datumAtPlace } from "#sql/types/value-codec.ts";
 import { dataRowType } from "./backend-messages.ts";
 import type { MessageWriter } from "./message-writer.ts";
 
 /** Writes one value that is not null: its 4-byte length, then the value. */
 type ColumnWriter = (writer: MessageWriter, datum: Datum) => void;
 
+/** The same for a value that has stayed in its stored row. */
+type PlaceWriter = (writer: MessageWriter, stored: Uint8Array, place: number) => void;
+
 /** Writes rows of one shape as DataRow messages; how each column is written is chosen once. */
 export class RowEncoder {
   readonly #columns: readonly ColumnWriter[];
+  /** Undefined for a column whose type has no places. */
+  readonly #places: readonly (PlaceWriter | undefined)[];
   readonly #prepared: PreparedRow;
 
   constructor(
@@ -29,6 +37,13 @@ export class RowEncoder {
     this.#columns = types.map((type, index) =>
       (formats?.[index] === 1 ? binaryWriter : textWriter)(type, context, this.#prepared, index),
     );
+    this.#places = types.map((type, index) => {
+      const { stored } = type.text;
+      const write = this.#columns[index];
+      if (stored === undefined || write === undefined) return undefined;
+      const isText = formats?.[index] !== 1 || type.binary?.isText === true;
+      return placeWriter(type, isText ? stored.printer(context) : undefined, write);
+    });
   }
 
   /** Makes the forms that take long, for `write`. Undefined: there are none. */
@@ -39,19 +54,34 @@ export class RowEncoder {
   /** A row of a binary COPY has the same form, in a message of another type. */
   write(writer: MessageWriter, row: Row, type = dataRowType, before?: Uint8Array): void {
     const columns = this.#columns;
-    assert(row.length === columns.length, "a row has as many values as the result has columns");
+    const extra = row.length - columns.length;
+    assert(extra === 0 || extra === 1, "a row has as many values as the result has columns");
+    const stored = storedRowOf(row, columns.length);
     writer.begin(type);
     if (before !== undefined) writer.bytes(before);
     writer.int16(columns.length);
     for (let i = 0; i < columns.length; i++) {
       const datum = row[i];
       const write = columns[i];
+      const writePlace = stored && this.#places[i];
       if (datum === null || datum === undefined || write === undefined) writer.int32(-1);
+      else if (stored && writePlace && typeof datum === "number") writePlace(writer, stored, datum);
       else write(writer, datum);
     }
     writer.end();
     this.#prepared.clear();
   }
+}
+
+function placeWriter(
+  type: SqlType,
+  print: StoredPrinter | undefined,
+  write: ColumnWriter,
+): PlaceWriter {
+  return (writer, stored, place) => {
+    if (print !== undefined && writer.printedValue(print, stored, place)) return;
+    write(writer, datumAtPlace(type, stored, place));
+  };
 }
 
 function textWriter(

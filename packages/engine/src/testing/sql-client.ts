@@ -1,3 +1,4 @@
+import { isUtf8 } from "node:buffer";
 import type { SqlError } from "#base/errors.ts";
 import { isSqlError } from "#base/errors.ts";
 import { processIdsPerNode } from "#base/ids.ts";
@@ -13,8 +14,10 @@ import type { SessionPeers } from "#sql/session/cluster-sessions.ts";
 import { createSessionFactory } from "#sql/session/session-factory.ts";
 import type { SqlSessionFactory } from "#sql/session/session-factory.ts";
 import type { CopyPieces, Notice, ResultSink, Session } from "#sql/session/protocol.ts";
-import type { Row } from "#sql/types/datum.ts";
+import type { Datum, Row } from "#sql/types/datum.ts";
+import { isPlace, storedRowOf } from "#sql/types/stored-text.ts";
 import { formatText } from "#sql/types/text-format.ts";
+import { datumAtPlace } from "#sql/types/value-codec.ts";
 import type { KvClient } from "#kv/api.ts";
 import { simRuntime } from "#runtime/sim/sim-runtime.ts";
 import type { SimTime } from "#runtime/sim/sim-time.ts";
@@ -42,6 +45,7 @@ export class CollectingSink implements ResultSink {
   readonly results: StatementResult[] = [];
   readonly notices: Notice[] = [];
   readonly parameters: (readonly [string, string])[] = [];
+  readonly takesPlaces = true;
   hasFlushed = false;
   /** What a COPY … FROM STDIN reads. */
   copyInput: Uint8Array[] = [];
@@ -49,6 +53,7 @@ export class CollectingSink implements ResultSink {
   readonly copied: string[] = [];
   #columns: readonly OutputColumn[] | undefined;
   #copiedColumns: readonly OutputColumn[] = [];
+  #isCopyBinary = false;
   #rows: Row[] = [];
   readonly #session: Session;
 
@@ -62,7 +67,15 @@ export class CollectingSink implements ResultSink {
   }
 
   row(row: Row): boolean {
-    this.#rows.push(row);
+    const columns = this.#columns ?? [];
+    const stored = storedRowOf(row, columns.length);
+    const valueOf = ({ type }: OutputColumn, at: number): Datum => {
+      const datum = row[at] ?? null;
+      return isPlace(datum, type) && stored ? datumAtPlace(type, stored, datum) : datum;
+    };
+    this.#rows.push(
+      this.#columns && row.length === columns.length + 1 ? columns.map(valueOf) : row,
+    );
     return true;
   }
 
@@ -95,7 +108,8 @@ export class CollectingSink implements ResultSink {
     return { next: () => Promise.resolve(this.copyInput.shift()) };
   }
 
-  copyOut(columns: readonly OutputColumn[]): void {
+  copyOut(columns: readonly OutputColumn[], isBinary: boolean): void {
+    this.#isCopyBinary = isBinary;
     this.copied.length = 0;
     this.#copiedColumns = columns;
   }
@@ -110,7 +124,9 @@ export class CollectingSink implements ResultSink {
   }
 
   copyData(line: string | Uint8Array): boolean {
-    this.copied.push(typeof line === "string" ? line : Buffer.from(line).toString("latin1"));
+    const form =
+      !this.#isCopyBinary && typeof line !== "string" && isUtf8(line) ? "utf8" : "latin1";
+    this.copied.push(typeof line === "string" ? line : Buffer.from(line).toString(form));
     return true;
   }
 

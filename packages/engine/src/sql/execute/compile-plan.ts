@@ -55,6 +55,7 @@ import type { ScanLock } from "./row-fetcher.ts";
 import { DistinctOnOperator, DistinctOperator, SetOperator } from "./set-operators.ts";
 import { SortOperator } from "./sort-operator.ts";
 import { compileSubqueryKeys } from "./subquery-keys.ts";
+import type { UndecodedOutput } from "./undecoded-output.ts";
 import { VirtualScanOperator } from "./virtual-scan-operator.ts";
 import { waitingFunctions } from "./waiting-functions.ts";
 import { goesInWaves } from "./waves.ts";
@@ -67,6 +68,10 @@ const compiledRowsMax = 1_000;
 /** Makes a plan into operators, once per plan; the result may be run any number of times. */
 export function compilePlan(plan: QueryPlan, parts?: CompiledParts): Operator {
   return new PlanCompiler(parts).operator(plan);
+}
+
+export function compileUndecoded(output: UndecodedOutput): Operator {
+  return new PlanCompiler(undefined, output).operator(output.plan);
 }
 
 /** What can be compiled by itself, since nothing around it has a say in how. */
@@ -132,9 +137,11 @@ export class PlanCompiler implements ExpressionCompiler {
   readonly #uncheckedScans = new Set<QueryPlan>();
   readonly #parts: CompiledParts | undefined;
   readonly #ownParts = new Map<QueryPlan, Operator>();
+  readonly #undecoded: UndecodedOutput | undefined;
 
-  constructor(parts?: CompiledParts) {
+  constructor(parts?: CompiledParts, undecoded?: UndecodedOutput) {
     this.#parts = parts;
+    this.#undecoded = undecoded;
   }
 
   get compiled(): ExpressionCompiler["compiled"] {
@@ -338,6 +345,7 @@ export class PlanCompiler implements ExpressionCompiler {
       prefersColumns: this.#columnScans.has(plan),
       isDrained: this.#drainedScans.has(plan),
       skipped: this.#skippedRows.get(plan),
+      decoder: plan === this.#undecoded?.scan ? this.#undecoded.decoder : undefined,
     });
     const keys = scan.isPointLookup || this.#uncheckedScans.has(plan) ? [] : outerKeysOf(plan);
     return keys.length === 0 ? scan : new RepeatedScan(plan, scan, keys, this.expression);

@@ -15,8 +15,8 @@ export function entryDecoder(
   codec: TableCodec,
   index: IndexCodec,
   columnIds: readonly number[],
+  rows: EntryDecoder = codec.decoder(columnIds),
 ): EntryDecoder | undefined {
-  const rows = codec.decoder(columnIds);
   if (index === codec.primary) return rows;
   if (!coversColumns(codec.table, index.index, columnIds)) return undefined;
   if (!index.covers) return new KeysDecoder(codec, index, columnIds);

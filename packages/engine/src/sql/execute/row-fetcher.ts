@@ -4,7 +4,7 @@ import type { Datum } from "#sql/types/datum.ts";
 import type { EntryDecoder } from "./entry-decoder.ts";
 import type { Frame } from "./frame.ts";
 import { evaluateOne, type Compiled } from "./operator.ts";
-import type { IndexCodec, RowDecoder, TableCodec } from "./row-codec.ts";
+import type { IndexCodec, TableCodec } from "./row-codec.ts";
 import type { LockRequest, StatementRun } from "./statement-run.ts";
 
 const tentatively: ReadOptions = { isTentative: true };
@@ -23,7 +23,7 @@ type Values = readonly (Uint8Array | undefined)[];
 /** As the scan has them. */
 interface RowFetcherParts {
   readonly codec: TableCodec;
-  readonly decoder: RowDecoder;
+  readonly decoder: EntryDecoder;
   readonly index: IndexCodec;
   readonly entries: EntryDecoder | undefined;
   readonly filter: Compiled | undefined;

@@ -20,7 +20,7 @@ import { FoundRows } from "./gin/found-rows.ts";
 import { mergeBuckets } from "./merge-buckets.ts";
 import { readAhead } from "./read-ahead.ts";
 import { tableCodec } from "./row-codec.ts";
-import type { IndexCodec, RowDecoder, TableCodec } from "./row-codec.ts";
+import type { IndexCodec, TableCodec } from "./row-codec.ts";
 import { RowFetcher, type ScanLock } from "./row-fetcher.ts";
 import { RowSieve } from "./row-sieve.ts";
 import { scanPrefixes } from "./scan-prefixes.ts";
@@ -63,6 +63,8 @@ interface ScanUse {
   readonly isDrained?: boolean;
   /** So many of the first rows are only counted, as by OFFSET. They may come without their values. */
   readonly skipped?: Compiled | undefined;
+  /** Makes the rows that are not taken from columns or from an index's keys. */
+  readonly decoder?: EntryDecoder | undefined;
 }
 
 /** The rows of the first entries that pass the filter. */
@@ -77,7 +79,7 @@ const keepLayout = layoutKeeper();
 export class ScanOperator implements Operator {
   readonly #plan: ScanPlan;
   readonly #codec: TableCodec;
-  readonly #decoder: RowDecoder;
+  readonly #decoder: EntryDecoder;
   readonly #ranges: RangeMaker;
   readonly #filter: Compiled | undefined;
   readonly #limitHint: Compiled | undefined;
@@ -104,18 +106,15 @@ export class ScanOperator implements Operator {
   #spareRows = 0;
   readonly runSingle: RunSingle | undefined;
 
-  constructor(
-    plan: ScanPlan,
-    compile: (expression: Expression) => Compiled,
-    { lock, reading = {}, prefersColumns = false, isDrained = false, skipped }: ScanUse = {},
-  ) {
+  constructor(plan: ScanPlan, compile: (expression: Expression) => Compiled, use: ScanUse = {}) {
+    const { lock, reading = {}, prefersColumns = false, isDrained = false, skipped } = use;
     this.#reading = reading;
     this.#isDrained = isDrained;
     this.#plan = plan;
     this.#codec = tableCodec(plan.table);
-    this.#decoder = this.#codec.decoder(plan.columnIds);
+    this.#decoder = use.decoder ?? this.#codec.decoder(plan.columnIds);
     this.#index = this.#codec.indexCodec(plan.indexId);
-    this.#entries = entryDecoder(this.#codec, this.#index, plan.columnIds);
+    this.#entries = entryDecoder(this.#codec, this.#index, plan.columnIds, this.#decoder);
     this.#ranges = new RangeMaker(this.#index, plan, compile);
     const terms = plan.constraint?.terms;
     this.#found = terms && new FoundRows(this.#index, terms, compile);

@@ -4,9 +4,14 @@ import type { OutputColumn } from "#sql/bind/query-plan.ts";
 import type { Datum, Row } from "#sql/types/datum.ts";
 import type { InputContext } from "#sql/types/format-settings.ts";
 import { PreparedRow } from "#sql/types/prepared-row.ts";
+import type { SqlType, StoredPrinter } from "#sql/types/sql-type.ts";
+import { isPlace, storedRowOf } from "#sql/types/stored-text.ts";
 import { textFormatter } from "#sql/types/text-format.ts";
 import { eachPiece, longValueMin } from "#sql/types/text-steps.ts";
+import { datumAtPlace } from "#sql/types/value-codec.ts";
+import { cellsOf } from "./copy-cells.ts";
 import type { CopyFields } from "./copy-fields.ts";
+import { LineBytes } from "./copy-line-bytes.ts";
 
 /** Makes the lines of a result's rows. */
 export class RowLines {
@@ -15,10 +20,23 @@ export class RowLines {
   readonly #formatters: readonly ((datum: Datum) => string)[];
   readonly #lineOf: (fields: CopyFields) => string;
   readonly #fields: (string | null)[];
+  readonly #types: readonly SqlType[];
+  readonly #printers: readonly (StoredPrinter | undefined)[];
+  /** Undefined: lines are wanted as strings. */
+  readonly #bytes: LineBytes | undefined;
   #prepared: string | undefined;
 
-  constructor(columns: readonly OutputColumn[], format: CopyFormat, context: InputContext) {
+  /** With `isUtf8`, a line may come as bytes, which are lent until the next one. */
+  constructor(
+    columns: readonly OutputColumn[],
+    format: CopyFormat,
+    context: InputContext,
+    isUtf8: boolean,
+  ) {
     const types = columns.map(({ type }) => type);
+    this.#types = types;
+    this.#printers = types.map(({ text }) => text.stored?.printer(context));
+    this.#bytes = isUtf8 ? new LineBytes(format, types.length) : undefined;
     this.#format = format;
     this.#texts = new PreparedRow(types, context);
     this.#formatters = types.map(({ oid }) => textFormatter(oid, context));
@@ -39,7 +57,7 @@ export class RowLines {
     let line = "";
     for (const [place, field] of this.#fieldsOf(row).entries()) {
       if (place > 0) line += delimiter;
-      const quote = field === null ? undefined : quoteOf(field, place, row.length);
+      const quote = field === null ? undefined : quoteOf(field, place, this.#types.length);
       line += quote ?? field ?? nullText;
       if (field === null || quote === undefined) continue;
       yield* eachPiece(field, (piece) => void (line += escaped(String(piece))));
@@ -48,20 +66,42 @@ export class RowLines {
     this.#prepared = `${line}\n`;
   }
 
-  of(row: Row): string {
-    const line = this.#prepared ?? this.#lineOf(this.#fieldsOf(row));
+  of(row: Row): string | Uint8Array {
+    const line = this.#prepared ?? this.#printed(row) ?? this.#lineOf(this.#fieldsOf(row));
     this.#prepared = undefined;
     return line;
   }
 
+  /** Only for a row with places. */
+  #printed(row: Row): Uint8Array | undefined {
+    const stored = storedRowOf(row, this.#types.length);
+    const line = this.#bytes;
+    if (stored === undefined || line === undefined) return undefined;
+    line.begin();
+    for (let column = 0; column < this.#types.length; column++) {
+      const datum = row[column] ?? null;
+      const print = this.#printers[column];
+      if (print && typeof datum === "number" && line.print(print, stored, datum)) continue;
+      line.add(this.#textOf(column, datum, stored));
+    }
+    return line.end();
+  }
+
   #fieldsOf(row: Row): CopyFields {
-    for (const [place, formatter] of this.#formatters.entries()) {
-      const datum = row[place] ?? null;
-      this.#fields[place] =
-        datum === null ? null : (this.#texts.textOf(place, datum) ?? formatter(datum));
+    const stored = storedRowOf(row, this.#types.length);
+    for (let column = 0; column < this.#types.length; column++) {
+      this.#fields[column] = this.#textOf(column, row[column] ?? null, stored);
     }
     this.#texts.clear();
     return this.#fields;
+  }
+
+  #textOf(column: number, datum: Datum, stored: Uint8Array | undefined): string | null {
+    const type = this.#types[column];
+    const formatter = this.#formatters[column];
+    if (datum === null || type === undefined || formatter === undefined) return null;
+    if (stored && isPlace(datum, type)) return formatter(datumAtPlace(type, stored, datum));
+    return this.#texts.textOf(column, datum) ?? formatter(datum);
   }
 }
 
@@ -91,78 +131,4 @@ export function copyLineWriter(format: CopyFormat): (fields: CopyFields) => stri
 /** The first line of HEADER: names are quoted like values, but never taken for NULL. */
 export function copyHeader(names: readonly string[], format: CopyFormat): string {
   return copyLineWriter({ ...format, forceQuote: new Set() })(names);
-}
-
-/** How fields are written. */
-interface Cells {
-  /** What stands around the field, if anything, with its characters `escaped`. Undefined: it is written as it is. */
-  readonly quoteOf: (field: string, place: number, fieldCount: number) => string | undefined;
-  /** Of any part of a field. */
-  readonly escaped: (text: string) => string;
-}
-
-function cellsOf(format: CopyFormat): Cells {
-  return format.kind === "text" ? textCells(format) : csvCells(format);
-}
-
-const escapes: Readonly<Record<string, string>> = {
-  "\b": "\\b",
-  "\f": "\\f",
-  "\n": "\\n",
-  "\r": "\\r",
-  "\t": "\\t",
-  "\v": "\\v",
-  "\\": "\\\\",
-};
-
-function textCells({ delimiter }: CopyFormat): Cells {
-  const special = new Characters([...Object.keys(escapes), delimiter]);
-  const escapeOf = (char: string): string => escapes[char] ?? `\\${char}`;
-  return {
-    quoteOf: (field) => (special.areIn(field) ? "" : undefined),
-    escaped: (text) => text.replaceAll(special.pattern, escapeOf),
-  };
-}
-
-function csvCells({ delimiter, quote, escape, nullText, forceQuote }: CopyFormat): Cells {
-  const special = new Characters([delimiter, quote, "\r", "\n"]);
-  const { pattern } = new Characters([quote, escape]);
-  const replacement = `${escape === "$" ? "$$" : escape}$&`;
-  return {
-    quoteOf: (field, place, fieldCount) => {
-      const needsQuotes =
-        forceQuote.has(place) ||
-        field === nullText ||
-        special.areIn(field) ||
-        // Alone on its line it would end the data.
-        (fieldCount === 1 && field === "\\.");
-      return needsQuotes ? quote : undefined;
-    },
-    escaped: (text) => text.replaceAll(pattern, replacement),
-  };
-}
-
-/** Up to this length, a loop is quicker than the call of a regular expression. */
-const shortLength = 24;
-
-/** Some characters of ASCII. */
-class Characters {
-  readonly pattern: RegExp;
-  readonly #isAmong = new Uint8Array(0x80);
-
-  constructor(characters: readonly string[]) {
-    const codes = characters.map((character) => character.charCodeAt(0));
-    for (const code of codes) this.#isAmong[code] = 1;
-    const written = codes.map((code) => `\\x${code.toString(16).padStart(2, "0")}`);
-    this.pattern = new RegExp(`[${written.join("")}]`, "g");
-  }
-
-  areIn(text: string): boolean {
-    if (text.length > shortLength) return text.search(this.pattern) !== -1;
-    for (let at = 0; at < text.length; at++) {
-      const code = text.charCodeAt(at);
-      if (code < 0x80 && this.#isAmong[code] === 1) return true;
-    }
-    return false;
-  }
 }

@@ -12,13 +12,14 @@ import type { BoundStatement, QueryStatement } from "#sql/bind/statement.ts";
 import type { ModifyPlan, OutputColumn, QueryPlan, ScanPlan } from "#sql/bind/query-plan.ts";
 import { hasVolatileParts, isVolatilePlan } from "#sql/bind/volatility.ts";
 import { compileParts } from "#sql/execute/compile-parts.ts";
-import { compilePlan, type CompiledParts } from "#sql/execute/compile-plan.ts";
+import { compilePlan, compileUndecoded, type CompiledParts } from "#sql/execute/compile-plan.ts";
 import { refersToItself } from "#sql/execute/foreign-keys/reference.ts";
 import type { Operator } from "#sql/execute/operator.ts";
 import { inStepsIfLong, type Pacer } from "#sql/execute/pacer.ts";
 import { compilePointStatement } from "#sql/execute/point-program.ts";
 import type { PointProgram } from "#sql/execute/point-program.ts";
 import { changedColumnIds } from "#sql/execute/row-change.ts";
+import { undecodedOutput } from "#sql/execute/undecoded-output.ts";
 import { isByWholeKeys } from "#sql/optimise/estimate-keys.ts";
 import { RowEstimator } from "#sql/optimise/estimate-rows.ts";
 import { fullCost } from "#sql/optimise/full-cost.ts";
@@ -126,6 +127,7 @@ export class PlannedQuery {
   #variants: { readonly plans: Map<string, PlannedQuery>; readonly path: string } | undefined;
   #parts: CompiledParts | undefined;
   #operator: Operator | undefined;
+  #printedOperator: Operator | undefined;
   #modifyCount: number | undefined;
   #skipsLocked: boolean | undefined;
   #insertsMany: boolean | undefined;
@@ -348,6 +350,15 @@ export class PlannedQuery {
   get operator(): Operator {
     this.#operator ??= compilePlan(this.plan, this.#parts);
     return this.#operator;
+  }
+
+  /** The same for rows that are only printed. They may have places in a stored row instead of values (`stored-text.ts`). */
+  get printedOperator(): Operator {
+    if (this.#printedOperator !== undefined) return this.#printedOperator;
+    // A long statement has been compiled in steps.
+    const columns = this.#parts === undefined ? this.columns : undefined;
+    const output = columns && undecodedOutput(this.plan, columns);
+    return (this.#printedOperator = output ? compileUndecoded(output) : this.operator);
   }
 }
 

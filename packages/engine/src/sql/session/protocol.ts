@@ -87,6 +87,8 @@ export interface ResultSink {
   /** Before the first row of each statement that returns rows, in the simple protocol only. */
   columns(columns: readonly OutputColumn[], isBinary?: boolean): void;
   row(row: Row): boolean;
+  /** Its rows, and those of `copyRow`, may have places in a stored row instead of values (`sql/types/stored-text.ts`). */
+  readonly takesPlaces?: boolean;
   /** Call it before `row` if writing this row takes long; undefined if it does not. */
   prepareRow(row: Row): Steps<void> | undefined;
   drained(): Promise<void>;
@@ -98,7 +100,7 @@ export interface ResultSink {
   /** Lines of a COPY follow, until `copyDone`. */
   copyOut(columns: readonly OutputColumn[], isBinary: boolean): void;
   /**
-   * Sends one line, as text or in the client's bytes. Like `row`, returns false if the caller must wait for
+   * Sends one line, as text or in the client's bytes, which are only lent. Like `row`, returns false if the caller must wait for
    * `drained()`.
    */
   copyData(line: string | Uint8Array): boolean;

@@ -6,7 +6,7 @@ import type { StatementRun } from "#sql/execute/statement-run.ts";
 import { finishWrites } from "#sql/execute/foreign-keys/enforce.ts";
 import { Frame } from "#sql/execute/frame.ts";
 import { rowBytes } from "#sql/execute/memory-account.ts";
-import type { Batch } from "#sql/execute/operator.ts";
+import type { Batch, Operator } from "#sql/execute/operator.ts";
 import { inSteps } from "#sql/execute/pacer.ts";
 import { ticksOfRow } from "#sql/execute/ticks.ts";
 import type { Row } from "#sql/types/datum.ts";
@@ -45,6 +45,7 @@ export type RowSink = Pick<ResultSink, "row" | "prepareRow" | "drained">;
 export class QueryExecution {
   readonly planned: PlannedQuery;
   readonly run: StatementRun;
+  readonly #isPrinted: boolean;
   #batches: AsyncIterator<Batch> | undefined;
   #held: Batch = noRows;
   #heldFrom = 0;
@@ -54,9 +55,15 @@ export class QueryExecution {
   /** An error has come out in place of rows. A cursor may outlive it by a savepoint, and must not look complete then. */
   #hasFailed = false;
 
-  constructor(planned: PlannedQuery, run: StatementRun) {
+  /** `isPrinted`: its rows only go to `send`, for a sink that takes places. */
+  constructor(planned: PlannedQuery, run: StatementRun, isPrinted = false) {
     this.planned = planned;
     this.run = run;
+    this.#isPrinted = isPrinted;
+  }
+
+  get #operator(): Operator {
+    return this.#isPrinted ? this.planned.printedOperator : this.planned.operator;
   }
 
   /** Makes the first row ready, or finds that there is none; a change of data is done after this. */
@@ -66,7 +73,7 @@ export class QueryExecution {
     const isRunToEnd = !planned.isReadOnly || planned.lockingPhrase !== undefined;
     try {
       // Compiling the plan raises the errors of its constants.
-      const runSingle = run.measures === undefined ? planned.operator.runSingle : undefined;
+      const runSingle = run.measures === undefined ? this.#operator.runSingle : undefined;
       if (runSingle === undefined) await (isRunToEnd ? this.#runToEnd() : this.#pull());
       else {
         this.#isExhausted = true;
@@ -236,7 +243,7 @@ export class QueryExecution {
     }
     this.#hasFailed = true;
     if (this.#batches === undefined) {
-      const rows = shortRun(this.planned.operator, new Frame(this.run, undefined, []));
+      const rows = shortRun(this.#operator, new Frame(this.run, undefined, []));
       if (isAtHand(rows)) {
         this.#hasFailed = false;
         this.#isExhausted = true;

@@ -1,6 +1,5 @@
 import type { Eventual } from "#base/and-then.ts";
 import { isSqlError } from "#base/errors.ts";
-import type { CopyFormat } from "#sql/bind/copy-format.ts";
 import type { CopyFromStatement, CopyToStatement, BoundStatement } from "#sql/bind/statement.ts";
 import { compileCopyInto, compileScalar } from "#sql/execute/compile-plan.ts";
 import { finishWrites } from "#sql/execute/foreign-keys/enforce.ts";
@@ -200,6 +199,7 @@ export async function runCopyTo(
   );
   const execution = await startQuery(state, planned, invocation.parameters, undefined, {
     delivery: "whole",
+    isPrinted: sink.takesPlaces === true,
   });
   try {
     sink.copyOut(columns, format.kind === "binary");
@@ -232,25 +232,23 @@ async function sendText(
   { query, format }: CopyToStatement,
 ): Promise<number> {
   const { columns } = query.plan;
-  const lines = new RowLines(columns, format, state.inputContext);
+  const encoding =
+    format.encoding === undefined ? state.settings.clientEncoding : clientEncoding(format.encoding);
+  const send = (line: string | Uint8Array): boolean =>
+    sink.copyData(encoding && typeof line === "string" ? encoding.encode(line) : line);
+  const lines = new RowLines(columns, format, state.inputContext, encoding === undefined);
   if (format.header === true) {
     const names = columns.map((column) => column.name);
-    sink.copyData(encoded(state, copyHeader(names, format), format));
+    send(copyHeader(names, format));
   }
   let count = 0;
   await execution.send(0, {
     row: (row) => {
       count++;
-      return sink.copyData(encoded(state, lines.of(row), format));
+      return send(lines.of(row));
     },
     prepareRow: (row) => lines.prepare(row),
     drained: () => sink.drained(),
   });
   return count;
-}
-
-function encoded(state: SessionState, line: string, format: CopyFormat): string | Uint8Array {
-  const encoding =
-    format.encoding === undefined ? state.settings.clientEncoding : clientEncoding(format.encoding);
-  return encoding?.encode(line) ?? line;
 }

@@ -47,6 +47,8 @@ export interface RunOptions {
 interface StartOptions extends RunOptions {
   readonly isAlone?: boolean;
   readonly mayGuess?: boolean;
+  /** As for `QueryExecution`. */
+  readonly isPrinted?: boolean;
   /** How its client takes the rows. Absent: it takes one at most. */
   readonly delivery?: "whole" | "inParts" | undefined;
 }
@@ -141,7 +143,11 @@ export async function startQuery(
     if (polling !== undefined) await polling;
     const preparing = planned.isReadOnly ? undefined : prepareToWrite(state, planned.tables);
     if (preparing !== undefined) await preparing;
-    const execution = new QueryExecution(planned, newRun(state, parameters, options));
+    const execution = new QueryExecution(
+      planned,
+      newRun(state, parameters, options),
+      options.isPrinted,
+    );
     const allowance = givenUp === undefined ? allowanceOf(planned, parameters, state) : undefined;
     execution.run.readWatcher = allowance;
     execution.run.mayGuess = options.mayGuess === true;
@@ -289,6 +295,7 @@ export async function runQuery(
     mayWriteAhead,
     isAlone: invocation.isAlone,
     delivery: "whole",
+    isPrinted: sink.takesPlaces === true,
   };
   const isRepeatable = state.firstAttempt !== undefined;
   if (isRepeatable && !query.isReadOnly && query.columns !== undefined) sink.holdBack?.();

@@ -1,6 +1,7 @@
 import * as fc from "fast-check";
 import { expect, test } from "vitest";
-import { formatTimestamp, isoTimestampFormatter } from "./datetime-format.ts";
+import { formatTimestamp } from "./datetime-format.ts";
+import { isoTimestampFormatter } from "./iso-timestamps.ts";
 import { getTimeZone } from "./time-zone.ts";
 
 /** Multiples of a power of ten have fractions of every length. The widest lie beyond what a double holds. */

@@ -1,15 +1,12 @@
-import { numberOf } from "#base/int64.ts";
 import type { Interval } from "./datum.ts";
 import { timestampInfinity } from "./datum.ts";
 import {
   civilFromDay,
   dayNames,
   dayOfWeek,
-  microsPerDay,
   microsPerSecondBig,
   monthNames,
   splitTimestamp,
-  type CivilDate,
 } from "./calendar.ts";
 import type { DateStyle, IntervalStyle } from "./format-settings.ts";
 import { formatOffset, secondsOfMicros } from "./time-zone.ts";
@@ -103,89 +100,6 @@ export function formatTimestamp(
   }
   const zoneText = zone === undefined ? "" : name === undefined ? formatOffset(offset) : ` ${name}`;
   return `${dateText(civil.year, civil.month, civil.day, style)} ${formatTimeOfDay(microOfDay)}${zoneText}${era}`;
-}
-
-/** About 142 years to either side of 2000: a double holds these exactly, and their years have four digits. */
-const safeMicros = 2 ** 52;
-
-const isoPattern = "0000-00-00 00:00:00.000000+00:00:00";
-/** The characters of a timestamp, for each length. They become one flat string: pieces would have to be joined to be sent. */
-const isoCodes = Array.from({ length: isoPattern.length + 1 }, (_, length) =>
-  Array.from({ length }, (_, at) => isoPattern.charCodeAt(at)),
-);
-
-/** Writes two digits. */
-function putPair(codes: number[], at: number, value: number): void {
-  const tens = (value / 10) | 0;
-  codes[at] = 48 + tens;
-  codes[at + 1] = 48 + value - 10 * tens;
-}
-
-/**
- * Timestamps in ISO style, for row after row of them: they often share their day and offset, which are kept for the next call.
- * JSON has them as XML does, with a T before the time, and minutes in every offset.
- */
-export function isoTimestampFormatter(
-  zone: TimeZone | undefined,
-  form: "sql" | "json" = "sql",
-): (micros: bigint) => string {
-  const style: DateStyle = { format: "ISO", order: "MDY" };
-  const withMinutes = (text: string): string =>
-    form === "json" ? text.replace(/([+-]\d\d)( BC)?$/, "$1:00$2") : text;
-  const separator = form === "json" ? "T" : " ";
-  const slowly = (micros: bigint): string => {
-    const text = formatTimestamp(micros, style, zone).replace(" ", separator);
-    return zone === undefined ? text : withMinutes(text);
-  };
-  let knownDay = 0;
-  let civil = civilFromDay(knownDay);
-  let offset = 0;
-  let offsetText = zone === undefined ? "" : withMinutes(formatOffset(offset));
-  return (micros) => {
-    const utcMicros = numberOf(micros);
-    if (Math.abs(utcMicros) >= safeMicros) return slowly(micros);
-    const offsetThen = zone === undefined ? 0 : zone.offsetAt(Math.floor(utcMicros / 1e6));
-    if (offsetThen !== offset) {
-      offset = offsetThen;
-      offsetText = withMinutes(formatOffset(offset));
-    }
-    const local = utcMicros + offset * 1e6;
-    const day = Math.floor(local / microsPerDay);
-    if (day !== knownDay) {
-      knownDay = day;
-      civil = civilFromDay(day);
-    }
-    return isoText(civil, separator, local - day * microsPerDay, offsetText) ?? slowly(micros);
-  };
-}
-
-/** Undefined if it is longer than the pattern. */
-function isoText(
-  { year, month, day }: CivilDate,
-  separator: string,
-  microOfDay: number,
-  offsetText: string,
-): string | undefined {
-  const seconds = (microOfDay / 1e6) | 0;
-  let fraction = (microOfDay - seconds * 1e6) | 0;
-  let end = fraction === 0 ? 19 : 26;
-  for (; fraction !== 0 && fraction % 10 === 0; end--) fraction = (fraction / 10) | 0;
-  const codes = isoCodes[end + offsetText.length];
-  if (codes === undefined) return undefined;
-  putPair(codes, 0, (year / 100) | 0);
-  putPair(codes, 2, year % 100);
-  putPair(codes, 5, month);
-  putPair(codes, 8, day);
-  codes[10] = separator.charCodeAt(0);
-  putPair(codes, 11, (seconds / 3_600) | 0);
-  putPair(codes, 14, ((seconds / 60) | 0) % 60);
-  putPair(codes, 17, seconds % 60);
-  if (end > 19) codes[19] = 0x2e;
-  for (let at = end - 1; at > 19; at--, fraction = (fraction / 10) | 0) {
-    codes[at] = 48 + (fraction % 10);
-  }
-  for (let at = 0; at < offsetText.length; at++) codes[end + at] = offsetText.charCodeAt(at);
-  return String.fromCharCode(...codes);
 }
 
 interface IntervalParts {

@@ -114,7 +114,22 @@ export interface TextForm<T extends Datum> {
   readonly mayBeLarge?: boolean;
   /** A form that goes to the client without a string being made of it. */
   readonly direct?: "boolean" | "integer" | "bigint" | "string";
+  /** How a column's value gets there without being decoded either; see stored-text.ts. Not for types whose datums are numbers. */
+  readonly stored?: StoredTextForm;
 }
+
+export interface StoredTextForm {
+  /** Longer values are decoded. */
+  readonly bytesMax?: number;
+  /** Undefined: there is none under these settings. */
+  printer(context: InputContext): StoredPrinter | undefined;
+}
+
+/**
+ * Writes the text of the value at a place of a stored row, in UTF-8, from `at` on, where `out` has room for `printedBytesExpected`.
+ * Returns where the text ends, or -1 if it gives up.
+ */
+export type StoredPrinter = (stored: Uint8Array, place: number, out: Buffer, at: number) => number;
 
 export interface BinaryForm<T extends Datum> {
   /** The type's recv function. */

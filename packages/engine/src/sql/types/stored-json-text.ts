@@ -1,11 +1,13 @@
-import type { ByteReader } from "#base/byte-reader.ts";
+import { ByteReader } from "#base/byte-reader.ts";
 import { textOfUtf8 } from "#base/utf8-text.ts";
 import { isKeyBehind, jsonTags, readJson } from "./json-bytes.ts";
 import { formatJson, quoteJsonString } from "./json-text.ts";
+import type { StoredPrinter } from "./sql-type.ts";
+import { startOf } from "./stored-text.ts";
 
 const shortOutput = Buffer.allocUnsafeSlow(32 * 1024);
 /** The text is put together here, in UTF-8. What is written beyond the end is lost, and only counted. */
-let output = shortOutput;
+let output: Buffer = shortOutput;
 /** The text of a longer document would seldom fit, and gets room of its own. */
 export const formattedBytesMax = shortOutput.length / 2;
 const [space, quote, backslash] = [0x20, 0x22, 0x5c];
@@ -20,6 +22,17 @@ export function formatStoredJson(reader: ByteReader): string | undefined {
     output = shortOutput;
   }
 }
+
+/** The same for a document that has stayed in its row. */
+export const printStoredJson: StoredPrinter = (stored, place, out, at) => {
+  output = out;
+  try {
+    const end = putValue(new ByteReader(stored, startOf(place)), at);
+    return end < out.length ? end : -1;
+  } finally {
+    output = shortOutput;
+  }
+};
 
 /** This and the functions below return where the text goes on. */
 function putValue(reader: ByteReader, from: number): number {

@@ -3,7 +3,7 @@ import { oids } from "#sql/types/builtin-types.ts";
 import { checkJson, checkJsonInSteps } from "#sql/types/json-text.ts";
 import { defineType } from "#sql/types/sql-type.ts";
 import { decodeText } from "#sql/types/utf8.ts";
-import { textBinary, textCodec } from "./string-forms.ts";
+import { asWritten, textBinary, textCodec } from "./string-forms.ts";
 
 /** A document as it was written. */
 function checked(text: string): string {
@@ -25,12 +25,7 @@ export const json = defineType<string>({
   category: "U",
   alignment: "i",
   storage: "x",
-  text: {
-    parse: checked,
-    parseInSteps: checkedInSteps,
-    formatter: () => String,
-    dependsOn: "nothing",
-  },
+  text: { ...asWritten, parse: checked, parseInSteps: checkedInSteps },
   binary: {
     ...textBinary,
     read: (reader) => checked(decodeText(reader.rest())),

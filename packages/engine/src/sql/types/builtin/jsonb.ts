@@ -14,6 +14,7 @@ import {
   formatDocument,
   StoredJsonb,
 } from "#sql/types/stored-jsonb.ts";
+import { printStoredJson } from "#sql/types/stored-json-text.ts";
 import { compareText } from "#sql/types/text-order.ts";
 import { decodeText } from "#sql/types/utf8.ts";
 
@@ -135,6 +136,8 @@ export const jsonb = defineType<Jsonb>({
     formatter: () => (datum) => formatDocument(datum),
     dependsOn: "nothing",
     mayBeLarge: true,
+    // A longer document may have to be printed in steps.
+    stored: { bytesMax: 4_096, printer: () => printStoredJson },
   },
   binary: {
     read: (reader) => new Jsonb(parseJson(textOfBinary(reader))),

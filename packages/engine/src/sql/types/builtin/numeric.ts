@@ -25,7 +25,7 @@ import { defineType } from "#sql/types/sql-type.ts";
 import type { TypeModifier } from "#sql/types/sql-type.ts";
 import { numericTypmod, varlenaHeaderBytes } from "#sql/types/typmod-packing.ts";
 import { isSmall, smallBigint, smallNumber, writeBigint } from "./bigint-forms.ts";
-import { specialHeads } from "./short-numeric.ts";
+import { printShortNumeric, shortBytesMax, specialHeads } from "./short-numeric.ts";
 
 const signs = {
   positive: 0x0000,
@@ -259,6 +259,7 @@ export const numeric = defineType<Numeric>({
     },
     formatter: () => formatNumeric,
     dependsOn: "nothing",
+    stored: { bytesMax: shortBytesMax, printer: () => printShortNumeric },
   },
   binary: { read: readNumeric, write: numericBytes },
   order: { compare: compareNumeric, operators: "compare", hasExtremes: true },

@@ -1,4 +1,6 @@
 // oxlint-disable typescript/no-non-null-assertion -- every index is in bounds, and these loops see each row of a table
+import type { StoredPrinter } from "#sql/types/sql-type.ts";
+import { lengthOf, startOf } from "#sql/types/stored-text.ts";
 import { smallNumber } from "./bigint-forms.ts";
 
 /** A finite numeric in doubles: `coefficient` / 10^`scale`, with `shownScale` digits behind the point, which is no less. */
@@ -48,6 +50,38 @@ export function readShortNumeric(
   into.coefficient = smallNumber(zigzag);
   return true;
 }
+
+/** No longer one is short: its head, the three bytes before a magnitude, and that. */
+export const shortBytesMax = 4 + limbsMax * limbBytes;
+
+const printed: ShortNumeric = { coefficient: 0, scale: 0, shownScale: 0 };
+/** With a sign, a point and 16 digits before it, the text fits into the room that every printer has. */
+const printedScaleMax = 40;
+const [minus, point, zero] = [0x2d, 0x2e, 0x30];
+
+export const printShortNumeric: StoredPrinter = (stored, place, out, from) => {
+  const start = startOf(place);
+  if (!readShortNumeric(stored, start, start + lengthOf(place), printed)) return -1;
+  const { coefficient, scale, shownScale } = printed;
+  if (shownScale > printedScaleMax) return -1;
+  let rest = Math.abs(coefficient);
+  let digits = 1;
+  for (let bound = 10; rest >= bound; bound *= 10) digits++;
+  const first = coefficient < 0 ? from + 1 : from;
+  const pointAt = first + Math.max(1, digits - scale);
+  const end = shownScale === 0 ? pointAt : pointAt + 1 + shownScale;
+  out[from] = minus;
+  for (let at = end - 1; at >= first; at--) {
+    if (at === pointAt) out[at] = point;
+    else if (at > pointAt + scale) out[at] = zero;
+    else {
+      const tens = Math.floor(rest / 10);
+      out[at] = zero + (rest - 10 * tens);
+      rest = tens;
+    }
+  }
+  return end;
+};
 
 /** From `start` on there are the sign, the length of the magnitude, and its bytes. */
 function readWithoutZeros(

@@ -1,6 +1,7 @@
 import { oids } from "#sql/types/builtin-types.ts";
-import { formatTimestamp, isoTimestampFormatter } from "#sql/types/datetime-format.ts";
+import { formatTimestamp } from "#sql/types/datetime-format.ts";
 import { parseTimestamp } from "#sql/types/datetime-parse.ts";
+import { isoTimestampFormatter, isoTimestampPrinter } from "#sql/types/iso-timestamps.ts";
 import { defineType } from "#sql/types/sql-type.ts";
 import { bigintHash, bigintKey, bigintOrder, int64Codec } from "./bigint-forms.ts";
 import { precisionModifier, readsClock, timestampBinary } from "./timestamp-forms.ts";
@@ -23,6 +24,10 @@ export const timestamp = defineType<bigint>({
         : (datum) => formatTimestamp(datum, dateStyle, undefined),
     dependsOn: "settings",
     isTimeDependent: readsClock,
+    stored: {
+      printer: ({ format: { dateStyle } }) =>
+        dateStyle.format === "ISO" ? isoTimestampPrinter(undefined) : undefined,
+    },
   },
   binary: timestampBinary,
   order: bigintOrder,

@@ -1,6 +1,7 @@
 import { oids } from "#sql/types/builtin-types.ts";
-import { formatTimestamp, isoTimestampFormatter } from "#sql/types/datetime-format.ts";
+import { formatTimestamp } from "#sql/types/datetime-format.ts";
 import { parseTimestamptz } from "#sql/types/datetime-parse.ts";
+import { isoTimestampFormatter, isoTimestampPrinter } from "#sql/types/iso-timestamps.ts";
 import { PatternMemo } from "#sql/types/pattern-memo.ts";
 import { defineType } from "#sql/types/sql-type.ts";
 import { getTimeZone } from "#sql/types/time-zone.ts";
@@ -30,6 +31,10 @@ export const timestamptz = defineType<bigint>({
     },
     dependsOn: "settings",
     isTimeDependent: readsClock,
+    stored: {
+      printer: ({ format: { dateStyle, timeZone } }) =>
+        dateStyle.format === "ISO" ? isoTimestampPrinter(getTimeZone(timeZone)) : undefined,
+    },
   },
   binary: timestampBinary,
   order: bigintOrder,
