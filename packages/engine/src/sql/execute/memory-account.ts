@@ -309,27 +309,20 @@ export function bytesIfShared(datum: Datum, before: Datum | undefined): number {
 }
 
 export function datumBytes(datum: Datum): number {
-  switch (typeof datum) {
-    case "string":
-      return datumOverheadBytes + datum.length;
-    case "bigint":
-      return 24;
-    case "object":
-      if (datum === null) return 8;
-      if (datum instanceof Uint8Array) return 96 + datum.length;
-      if (datum instanceof Numeric) return 64 + coefficientBytes(datum);
-      if (datum instanceof Interval) return 64;
-      if (datum instanceof SqlArray) return measuredOnce(datum, arrayBytes);
-      if (datum instanceof SqlRecord) {
-        return datum.fields.reduce<number>((sum, field) => sum + datumBytes(field), 64);
-      }
-      if (datum instanceof SqlRange) return 48 + datumBytes(datum.lower) + datumBytes(datum.upper);
-      // About what it takes when it is decoded, as it may be at any time.
-      if (datum instanceof StoredJsonb) return 96 + datum.bytes.length + 72 * datum.partCount;
-      return datum instanceof Jsonb ? measuredOnce(datum, documentBytes) : 64;
-    default:
-      return 8;
+  if (typeof datum === "string") return datumOverheadBytes + datum.length;
+  if (typeof datum === "bigint") return 24;
+  if (typeof datum !== "object" || datum === null) return 8;
+  if (datum instanceof Uint8Array) return 96 + datum.length;
+  if (datum instanceof Numeric) return 64 + coefficientBytes(datum);
+  if (datum instanceof Interval) return 64;
+  if (datum instanceof SqlArray) return measuredOnce(datum, arrayBytes);
+  if (datum instanceof SqlRecord) {
+    return datum.fields.reduce<number>((sum, field) => sum + datumBytes(field), 64);
   }
+  if (datum instanceof SqlRange) return 48 + datumBytes(datum.lower) + datumBytes(datum.upper);
+  // About what it takes when it is decoded, as it may be at any time.
+  if (datum instanceof StoredJsonb) return 96 + datum.bytes.length + 72 * datum.partCount;
+  return datum instanceof Jsonb ? measuredOnce(datum, documentBytes) : 64;
 }
 
 /** A join repeats one large value in all its rows, as in `items[i]` for each `i`. */

@@ -51,29 +51,18 @@ export function readSpilledRow(reader: ByteReader): Datum[] {
 }
 
 function writeDatum(writer: ByteWriter, datum: Datum): void {
-  switch (typeof datum) {
-    case "string":
-      writer.u8(form.string).string(datum);
-      return;
-    case "boolean":
-      writer.u8(datum ? form.true : form.false);
-      return;
-    case "number":
-      if (Number.isInteger(datum) && Math.abs(datum) < shortMax && !Object.is(datum, -0)) {
-        writer.u8(form.integer).signedVarint(datum);
-      } else {
-        writer.u8(form.float).f64(datum);
-      }
-      return;
-    case "bigint": {
-      const near = numberOf(datum);
-      if (Math.abs(near) < shortMax) writer.u8(form.shortBigint).signedVarint(near);
-      else writer.u8(form.bigint).i64(datum);
-      return;
-    }
-    default:
-      writeObject(writer, datum);
-  }
+  // A switch would have V8 make the name of the type, and compare that.
+  if (typeof datum === "string") writer.u8(form.string).string(datum);
+  else if (typeof datum === "boolean") writer.u8(datum ? form.true : form.false);
+  else if (typeof datum === "number") {
+    const isShort = Number.isInteger(datum) && Math.abs(datum) < shortMax && !Object.is(datum, -0);
+    if (isShort) writer.u8(form.integer).signedVarint(datum);
+    else writer.u8(form.float).f64(datum);
+  } else if (typeof datum === "bigint") {
+    const near = numberOf(datum);
+    if (Math.abs(near) < shortMax) writer.u8(form.shortBigint).signedVarint(near);
+    else writer.u8(form.bigint).i64(datum);
+  } else writeObject(writer, datum);
 }
 
 function writeObject(writer: ByteWriter, datum: Exclude<Datum, string | number | bigint>): void {
