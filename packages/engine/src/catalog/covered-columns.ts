@@ -24,17 +24,17 @@ export function tieBreakerIds(table: TableDescriptor, index: IndexDescriptor): r
 }
 
 /**
- * The first columns of an index, as far as its keys give their values back as they were written. That ends at an expression, at a
- * column with an order of its own, and at a type like numeric, whose keys do not tell 1.5 from 1.50.
+ * The first columns of an index, as far as its keys give their values back as they were written. That ends at an expression, and at a
+ * type like numeric, whose keys do not tell 1.5 from 1.50. A primary key with an order of its own is not read back.
  */
 export function readableColumnIds(
   table: TableDescriptor,
-  { columnIds, storesOrder, columnOrders }: IndexDescriptor,
+  { id: indexId, columnIds, storesOrder }: IndexDescriptor,
 ): readonly number[] {
-  const end = columnIds.findIndex((id, at) => {
+  if (storesOrder === true && indexId === table.primaryIndex.id) return [];
+  const end = columnIds.findIndex((id) => {
     const column = table.columns.find((one) => one.id === id);
-    if (column === undefined || findKeyColumnDecoder(column.type.oid) === undefined) return true;
-    return storesOrder === true && columnOrders?.[at] !== undefined;
+    return column === undefined || findKeyColumnDecoder(column.type.oid) === undefined;
   });
   return end === -1 ? columnIds : columnIds.slice(0, end);
 }

@@ -1,8 +1,10 @@
+import { assert } from "#base/assert.ts";
 import { KeyReader } from "#base/key-encoding.ts";
 import { coversColumns, readableColumnIds } from "#catalog/covered-columns.ts";
 import type { Datum } from "#sql/types/datum.ts";
+import { findKeyColumnDecoder, type KeyColumnDecoder } from "#sql/types/key-codec.ts";
 import { rowFormat } from "./row-codec.ts";
-import type { IndexCodec, ReadableColumn, RowDecoder, TableCodec } from "./row-codec.ts";
+import type { IndexCodec, RowDecoder, TableCodec } from "./row-codec.ts";
 
 /** Makes a row of a key of an index and its value. */
 export type EntryDecoder = Pick<RowDecoder, "decode">;
@@ -28,12 +30,20 @@ export function entryDecoder(
   };
 }
 
+interface KeyColumn {
+  readonly read: KeyColumnDecoder;
+  readonly nullMarker: number;
+  readonly isDescending: boolean;
+  /** -1: it is read and dropped. */
+  readonly slot: number;
+}
+
 /** For an index without INCLUDE: each column is in the entry's key, or in the primary key that it names. */
 class KeysDecoder implements EntryDecoder {
   readonly #codec: TableCodec;
   readonly #index: IndexCodec;
-  /** Up to the last wanted one; slot -1 is read and dropped. */
-  readonly #keyColumns: readonly (ReadableColumn & { readonly slot: number })[];
+  /** Up to the last wanted one. */
+  readonly #keyColumns: readonly KeyColumn[];
   /** Undefined: nothing is wanted of the primary key. */
   readonly #primary: RowDecoder | undefined;
   readonly #nulls: readonly Datum[];
@@ -41,9 +51,13 @@ class KeysDecoder implements EntryDecoder {
 
   constructor(codec: TableCodec, index: IndexCodec, columnIds: readonly number[]) {
     const readableIds = readableColumnIds(codec.table, index.index);
-    const keyColumns = index.readableColumns
-      .slice(0, readableIds.length)
-      .map(({ id, read }) => ({ id, read, slot: columnIds.indexOf(id) }));
+    const keyColumns = index.columns.slice(0, readableIds.length).map((column, at): KeyColumn => {
+      const read = findKeyColumnDecoder(column.typeOid);
+      assert(read !== undefined, "column % of an index cannot be read", column.id);
+      const { nullMarker } = column.codec;
+      const slot = columnIds.indexOf(column.id);
+      return { read, nullMarker, isDescending: index.isDescending(at), slot };
+    });
     while (keyColumns.at(-1)?.slot === -1) keyColumns.pop();
     this.#codec = codec;
     this.#index = index;
@@ -58,10 +72,24 @@ class KeysDecoder implements EntryDecoder {
       this.#primary?.decode(this.#codec.primaryKeyOfEntry(this.#index, entry), emptyRow) ??
       this.#nulls.slice();
     const reader = this.#reader.reset(key, this.#index.start.length);
-    for (const { read, slot } of this.#keyColumns) {
-      const datum = reader.takeNull() ? null : read(reader);
+    for (const { read, nullMarker, isDescending, slot } of this.#keyColumns) {
+      let datum: Datum = null;
+      if (key[reader.offset] === nullMarker) reader.u8();
+      else if (!isDescending) datum = read(reader);
+      else {
+        const from = reader.offset;
+        datum = read(reader.reset(complementFrom(key, from)));
+        reader.reset(key, from + reader.offset);
+      }
       if (slot >= 0) row[slot] = datum;
     }
     return row;
   }
+}
+
+/** The rest of a key, in which a descending column has its ascending form. */
+function complementFrom(key: Uint8Array, from: number): Uint8Array {
+  const rest = Buffer.allocUnsafe(key.length - from);
+  for (let at = 0; at < rest.length; at++) rest[at] = ~(key[from + at] ?? 0);
+  return rest;
 }

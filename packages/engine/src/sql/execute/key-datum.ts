@@ -34,7 +34,7 @@ export function keyDatum(typeOid: number): KeyDatum {
   };
 }
 
-/** The same in another order. Such keys are not read back. */
+/** The same in another order. Only `entryDecoder` reads such keys back. */
 export function orderedKeyDatum(typeOid: number, order: IndexColumnOrder): KeyDatum {
   const plain = keyDatum(typeOid);
   return {

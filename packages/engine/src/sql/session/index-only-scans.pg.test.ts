@@ -2,7 +2,7 @@ import { expect, test } from "vitest";
 import { simRuntime } from "#runtime/sim/sim-runtime.ts";
 import { MemoryKv } from "#testing/memory-kv.ts";
 import { oracleUrl } from "#testing/postgres-oracle.ts";
-import { SqlClient } from "#testing/sql-client.ts";
+import { runText, SqlClient } from "#testing/sql-client.ts";
 import { answerOf, comparable } from "#testing/statement-comparison.ts";
 import { StatementOracle } from "#testing/statement-oracle.ts";
 
@@ -25,17 +25,19 @@ const values = {
 };
 
 const statements = Object.entries(values).flatMap(([type, value]) => [
-  `CREATE TABLE t (a int, b int, c int, v ${type}, w ${type}, id int, PRIMARY KEY (id, w))`,
+  `CREATE TABLE t (a int, b int, c int, d int, v ${type}, w ${type}, id int, PRIMARY KEY (id, w))`,
   "CREATE UNIQUE INDEX ON t (a, v, id)",
   "CREATE INDEX ON t (b, v)",
   "CREATE INDEX ON t (c, v DESC, a)",
-  `INSERT INTO t SELECT g % 6, g % 6, g % 6, CASE WHEN g % 7 > 0 THEN v END, v, g
+  "CREATE INDEX ON t (d DESC NULLS LAST, v NULLS FIRST, w DESC NULLS LAST)",
+  `INSERT INTO t SELECT g % 6, g % 6, g % 6, nullif(g % 6, 4), CASE WHEN g % 7 > 0 THEN v END, v, g
      FROM (SELECT g, (${value})::${type} AS v FROM generate_series(1, 30) g) s`,
-  ...["a", "b", "c"].flatMap((column) => [
+  ...["a", "b", "c", "d"].flatMap((column) => [
     `SELECT id, v::text, ${column} FROM t WHERE ${column} IN (1, 2, 5, 9) ORDER BY id + 0`,
     `SELECT w::text, id FROM t WHERE ${column} = 3 ORDER BY id + 0`,
     `SELECT count(*), count(v), sum(a) FROM t WHERE ${column} = 1`,
   ]),
+  "SELECT id, d, v::text FROM t WHERE d IS NULL ORDER BY id + 0",
   "DROP TABLE t",
 ]);
 
@@ -66,4 +68,15 @@ test.skipIf(oracleUrl === undefined).for([
   } finally {
     await oracle.close();
   }
+});
+
+test("an index with an order of its own answers without the rows", async () => {
+  const session = await (await SqlClient.inMemory()).connect();
+  const { results } = await runText(
+    session,
+    `CREATE TABLE t (id int PRIMARY KEY, owner int, at date, note text);
+     CREATE INDEX ON t (owner, at DESC);
+     EXPLAIN SELECT id, at FROM t WHERE owner = 1 ORDER BY at DESC`,
+  );
+  expect(results.at(-1)?.rows.join()).toContain("Index Only Scan using t_owner_at_idx");
 });

@@ -36,7 +36,7 @@ test("an order of its own is only shown until the upgrade is finalised", async (
     return await run("EXPLAIN SELECT * FROM t ORDER BY a, b DESC LIMIT 2");
   };
   expect(await plan(2)).toContain("Sort");
-  expect(await plan(3)).toContain("Index Scan using mixed");
+  expect(await plan(3)).toContain("Index Only Scan using mixed");
 });
 
 test("a bulk insert keeps such indexes too", async () => {
