@@ -19,8 +19,14 @@ export function openRanges(
 ): readonly ScanPlan[] | undefined {
   const scans: ScanPlan[] = [];
   let readsCatalog = false;
+  // These take over only once a run has met many rows, with constants as well.
+  const ofWideSteps = new Set<QueryPlan>();
   visitNodes(plan, (node) => {
-    if (node.kind === "scan") scans.push(node);
+    if (node.kind === "recursive" && node.wide !== undefined) {
+      visitNodes(node.wide.step, (inner) => ofWideSteps.add(inner));
+      visitNodes(node.step, (inner) => ofWideSteps.delete(inner));
+    }
+    if (node.kind === "scan" && !ofWideSteps.has(node)) scans.push(node);
     readsCatalog ||= node.kind === "virtualScan";
   });
   if (readsCatalog || scans.some(mayHaveSmallerIndex)) return undefined;

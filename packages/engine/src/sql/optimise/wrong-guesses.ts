@@ -1,5 +1,6 @@
+import type { Expression } from "#sql/bind/expression.ts";
 import { parametersOf } from "#sql/bind/parameter-values.ts";
-import { inputsOf } from "#sql/bind/plan-walk.ts";
+import { inputsOf, mapOwnExpressions } from "#sql/bind/plan-walk.ts";
 import type { QueryPlan, ScanPlan } from "#sql/bind/query-plan.ts";
 import { indexMatches, useIndex } from "./choose-index.ts";
 import { isFarCheaper, type Demand } from "./choose-scan.ts";
@@ -7,8 +8,8 @@ import { isByWholeKeys } from "./estimate-keys.ts";
 import type { RowEstimator } from "./estimate-rows.ts";
 import { cost, manyRowsMin, readCost } from "./read-cost.ts";
 
-/** A smaller table is read in about the time that planning takes. */
-const wholeRowsMin = 10_000;
+/** A smaller table is read in about the time of a few searches. */
+const wholeRowsMin = 200;
 
 /** A scan whose best index depends on parameters. */
 export interface Guess {
@@ -74,17 +75,58 @@ export function guessedScans(
   });
 }
 
-/** `estimator` knows the values of a run. In each case, planning costs little beside what the present plan may read. */
-export function isWrongGuess(guess: GuessedScan, estimator: RowEstimator): boolean {
+/**
+ * `few`: another plan would read few rows, so that to make it would take most of the run's time. `many`: planning costs little beside
+ * what has to be read.
+ */
+type Finding = "right" | "few" | "many";
+
+/** How the guesses turn out. `estimator` knows the values of a run. */
+export function findingOf(guesses: readonly GuessedScan[], estimator: RowEstimator): Finding {
+  let finding: Finding = "right";
+  for (const guess of guesses) {
+    const one = findingOfOne(guess, estimator);
+    if (one === "many") return one;
+    if (one === "few") finding = one;
+  }
+  return finding;
+}
+
+function findingOfOne(guess: GuessedScan, estimator: RowEstimator): Finding {
   const { scan, isOpen, stopsEarly, rivals, rowsMin } = guess;
   const read = readCost(scan, estimator);
-  if (read === undefined) return false;
-  if (isOpen && read.isKnown && (read.rows >= manyRowsMin || read.rows < rowsMin)) return true;
-  if (read.rows < manyRowsMin) return false;
-  return rivals.some((rival) => {
+  if (read === undefined) return "right";
+  const isSettled = isOpen && read.isKnown;
+  if (read.rows < manyRowsMin) return isSettled && read.rows < rowsMin ? "few" : "right";
+  let finding: Finding = isSettled ? "many" : "right";
+  for (const rival of rivals) {
     const other = readCost(rival, estimator);
-    return other?.isKnown === true && isFarCheaper(other, read, stopsEarly);
+    if (other?.isKnown !== true || !isFarCheaper(other, read, stopsEarly)) continue;
+    if (other.rows < manyRowsMin) return "few";
+    finding = "many";
+  }
+  return finding;
+}
+
+/** What tells runs apart that may be served best by different plans. */
+export interface RunSizes {
+  /** The entries that each of the scans and their rivals finds; -1 where that is not known. */
+  readonly rows: readonly number[];
+  /** The parameters in their keys. */
+  readonly parameters: readonly number[];
+}
+
+export function sizesOf(guesses: readonly GuessedScan[], estimator: RowEstimator): RunSizes {
+  const scans = guesses.flatMap(({ scan, rivals }) => [scan, ...rivals]);
+  const keys: Expression[] = [];
+  for (const scan of scans) {
+    mapOwnExpressions({ ...scan, filter: undefined }, (key) => (keys.push(key), key));
+  }
+  const rows = scans.map((scan) => {
+    const read = readCost(scan, estimator);
+    return read?.isKnown === true ? read.rows : -1;
   });
+  return { rows, parameters: parametersOf(keys) };
 }
 
 /** Of the largest table that is read whole below a join. */

@@ -37,12 +37,16 @@ export function makeSharedPlan(
     if (own.statement.kind !== "query" || freed.statement.kind !== "query") return undefined;
     if (!own.isReusable || !freed.isReusable) return undefined;
     const query = allSteps(PlannedQuery.inSteps(freed, freed.statement, version, planning));
-    const ranges = openRanges(query.plan, new RowEstimator(planning));
-    if (ranges === undefined) return undefined;
     const calls = parameterCalls(freed.statement.plan);
-    const shared = new SharedPlan({ query, parsed, literals, free, calls, ranges, statistics });
-    const values = shared.hasReadableTypes && shared.values(literals, state.scope);
+    const parts = { query, parsed, literals, free, calls, statistics };
+    const unchecked = new SharedPlan({ ...parts, ranges: [] });
+    const values = unchecked.hasReadableTypes && unchecked.values(literals, state.scope);
     if (!values) return undefined;
+    // A plan for any range may join whole tables. Texts like this one then take another.
+    const { plan } = query.forFewRows(values, state.scope) ?? query;
+    const ranges = openRanges(plan, new RowEstimator(planning));
+    const shared = ranges && new SharedPlan({ ...parts, ranges });
+    if (shared?.values(literals, state.scope) === undefined) return undefined;
     // The binder has to decide the same …
     const { parameterTypeOids, ...bound } = freed;
     const statement = { ...freed.statement, plan: withValues(freed.statement.plan, values) };
@@ -51,7 +55,7 @@ export function makeSharedPlan(
     }
     // … and the optimiser must have had no use for the constants.
     const ownQuery = allSteps(PlannedQuery.inSteps(own, own.statement, version, planning));
-    return readsAlike(ownQuery.plan, query.plan) && statistics.isCurrent ? shared : undefined;
+    return readsAlike(ownQuery.plan, plan) && statistics.isCurrent ? shared : undefined;
   } catch (error) {
     // What parameters cannot express is planned by itself.
     if (isSqlError(error)) return undefined;

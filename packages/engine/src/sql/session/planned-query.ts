@@ -31,8 +31,9 @@ import { findSwitches } from "#sql/optimise/parameter-switches.ts";
 import { recognisePointStatement } from "#sql/optimise/recognise-point-statement.ts";
 import type { PatternTest } from "#sql/optimise/text-prefixes.ts";
 import {
+  findingOf,
   guessedScans,
-  isWrongGuess,
+  sizesOf,
   type Guess,
   type GuessedScan,
 } from "#sql/optimise/wrong-guesses.ts";
@@ -40,7 +41,9 @@ import { visitNodes } from "#sql/plan/visit-nodes.ts";
 import type { Row } from "#sql/types/datum.ts";
 import type { EvalContext } from "#sql/types/function.ts";
 import {
+  limitParameters,
   variantByIndexes,
+  variantBySizes,
   variantBySwitches,
   withConstants,
   type Variant,
@@ -78,6 +81,8 @@ interface Guessed extends Source {
   readonly patterns: readonly PatternTest[];
   readonly switches: readonly Expression[];
   readonly indexes: readonly OpenIndex[];
+  /** The parameters of LIMIT and OFFSET. Undefined: it has too many parameters for variants. */
+  readonly limits: readonly number[] | undefined;
 }
 
 /** The plan that reads all rows, for one that has not found its first ones early. */
@@ -125,6 +130,7 @@ export class PlannedQuery {
   readonly #source: Source | undefined;
   /** Shared by a query, its variants and theirs. `path`: the names that lead to this one. */
   #variants: { readonly plans: Map<string, PlannedQuery>; readonly path: string } | undefined;
+  #isForFewRows = false;
   #parts: CompiledParts | undefined;
   #operator: Operator | undefined;
   #printedOperator: Operator | undefined;
@@ -211,7 +217,10 @@ export class PlannedQuery {
       for (const table of bound.tables) statistics.of(table);
     const scans = guessedScans(open, plan, new RowEstimator(context));
     const hasGuessed = [scans, patterns, switches, indexes].some(({ length }) => length > 0);
-    const guessed = hasGuessed ? { bound, query, scans, patterns, switches, indexes } : undefined;
+    const limits = hasVariants && scans.length > 0 ? limitParameters(query.plan) : undefined;
+    const guessed = hasGuessed
+      ? { bound, query, scans, patterns, switches, indexes, limits }
+      : undefined;
     return new PlannedQuery(parts, catalogVersion, statistics, guessed);
   }
 
@@ -224,6 +233,7 @@ export class PlannedQuery {
    * The plan to run with these parameters. A plan for any values has guessed how many rows its indexes find. Where these values
    * find many, or far fewer in another index, or so few that a join need not read a large table, planning once more may save most of the reading. The same holds
    * where they make a pattern begin with plain characters; that plan is for these values alone. A variant of the query comes before both.
+   * A plan that reads few rows is kept for runs of about the same sizes.
    */
   forValues(parameters: Row, session: PlanningSession): Eventual<PlannedQuery> {
     if (this.#guessed === undefined) return this;
@@ -232,7 +242,7 @@ export class PlannedQuery {
 
   *#forValues(parameters: Row, scope: PlanningSession["scope"]): Steps<PlannedQuery> {
     if (this.#guessed === undefined) return this;
-    const { scans, patterns, switches, indexes, bound, query } = this.#guessed;
+    const { scans, patterns, switches, indexes, limits, bound, query } = this.#guessed;
     const context = { statistics: this.#statistics, evalContext: scope.context(), parameters };
     const variant =
       variantBySwitches(query.plan, switches, parameters, context.evalContext) ??
@@ -246,13 +256,24 @@ export class PlannedQuery {
       const value = knownValue(pattern, context);
       return typeof value === "string" && prefixOf(value) !== "";
     });
-    if (narrowing.length === 0 && !scans.some((scan) => isWrongGuess(scan, estimator))) return this;
+    const finding = narrowing.length === 0 ? findingOf(scans, estimator) : undefined;
+    if (finding === "right") return this;
+    if (finding === "few" && limits !== undefined) {
+      const sized = variantBySizes(query.plan, sizesOf(scans, estimator), limits, parameters);
+      return yield* this.#planOf(sized, this.#guessed, scope);
+    }
     const plan = withConstants(
       query.plan,
       parameters,
       parametersOf(narrowing.map(({ pattern }) => pattern)),
     );
     return yield* PlannedQuery.inSteps(bound, { ...query, plan }, this.catalogVersion, context);
+  }
+
+  /** The plan that is kept for runs of few rows, if these values take it. It is made in one go. */
+  forFewRows(parameters: Row, scope: PlanningSession["scope"]): PlannedQuery | undefined {
+    const planned = allSteps(this.#forValues(parameters, scope));
+    return planned.#isForFewRows ? planned : undefined;
   }
 
   get mayFallBack(): boolean {
@@ -275,7 +296,7 @@ export class PlannedQuery {
   }
 
   *#planOf(
-    { name, plan }: Variant,
+    { name, plan, values }: Variant,
     { bound, query }: Guessed,
     scope: PlanningSession["scope"],
   ): Steps<PlannedQuery> {
@@ -284,9 +305,11 @@ export class PlannedQuery {
     const path = name && `${this.#variants.path}\n${name}`;
     const kept = path === undefined ? undefined : plans.get(path);
     if (kept !== undefined) return kept;
-    const context = { statistics: this.#statistics, evalContext: scope.context() };
+    const evalContext = scope.context();
+    const context = { statistics: this.#statistics, evalContext, parameters: values };
     const varied = { ...query, plan: plan() };
     const planned = yield* PlannedQuery.inSteps(bound, varied, this.catalogVersion, context);
+    planned.#isForFewRows = values !== undefined;
     if (path !== undefined && plans.size < keptVariantsMax) {
       plans.set(path, planned);
       planned.#variants = { plans, path };

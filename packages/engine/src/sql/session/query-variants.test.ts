@@ -1,5 +1,6 @@
-import { expect, test } from "vitest";
+import { expect, onTestFinished, test, vi } from "vitest";
 import { SqlClient, runText } from "#testing/sql-client.ts";
+import { PlannedQuery } from "./planned-query.ts";
 
 async function open() {
   const session = await (await SqlClient.inMemory()).connect();
@@ -68,4 +69,23 @@ test("a switch that cannot be computed fails its run, and no later one", async (
   );
   expect((await runText(session, "EXECUTE chosen ('abc')")).error?.code).toBe("22P02");
   expect((await runText(session, "EXECUTE chosen ('1')")).results.at(-1)?.rows).toEqual([["7"]]);
+});
+
+test("runs that find few rows share a plan, which reads no table whole", async () => {
+  const { run, planOf } = await open();
+  await run(`CREATE TABLE kinds (id int PRIMARY KEY, name text);
+    INSERT INTO kinds SELECT g, 'k' || g FROM generate_series(1, 500) g;
+    INSERT INTO jobs SELECT g, 's' || g % 3, g % 500 FROM generate_series(31, 20000) g;
+    ANALYZE jobs, kinds;
+    PREPARE some_jobs (int, int, text) AS SELECT count(name) FROM jobs JOIN kinds ON kinds.id = day
+      WHERE jobs.id BETWEEN $1 AND $2 AND state <> $3`);
+  expect(await planOf("EXECUTE some_jobs (1001, 1008, 's0')")).toContain("Lookup Join");
+  expect(await planOf("EXECUTE some_jobs (1001, 2400, 's0')")).toContain("Hash Join");
+  const planning = vi.spyOn(PlannedQuery, "inSteps");
+  onTestFinished(() => planning.mockRestore());
+  const countOf = async (values: string) => (await run(`EXECUTE some_jobs (${values})`))?.rows;
+  expect(await countOf("2001, 2009, 's1'")).toEqual([["6"]]);
+  planning.mockClear();
+  expect(await countOf("3001, 3010, 'none'")).toEqual([["10"]]);
+  expect(planning).not.toHaveBeenCalled();
 });

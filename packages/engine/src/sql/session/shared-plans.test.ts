@@ -230,6 +230,25 @@ test("what ORMs send with constants shares its plan", async () => {
   }
 });
 
+test("so do a join and a recursion that find few rows of large tables", async () => {
+  const { plans, compare } = await openPair([
+    "CREATE TABLE parts (id int PRIMARY KEY, parent int, name text)",
+    "INSERT INTO parts SELECT g, nullif(g / 2, 0), 'p' || g FROM generate_series(1, 2500) g",
+    "CREATE TABLE items (id int PRIMARY KEY, part int)",
+    "INSERT INTO items SELECT g, 1 + g % 2500 FROM generate_series(1, 20000) g",
+    "ANALYZE parts, items",
+  ]);
+  for (const text of [
+    "SELECT * FROM items i JOIN parts p ON p.id = i.part WHERE i.id BETWEEN 10? AND 11? ORDER BY 1",
+    `WITH RECURSIVE up AS (SELECT * FROM parts WHERE id = 200?
+       UNION ALL SELECT p.* FROM up JOIN parts p ON p.id = up.parent) TABLE up`,
+  ]) {
+    const before = plans.shared;
+    for (const digit of "1234") await compare(text.replaceAll("?", digit));
+    expect(plans.shared - before, text).toBe(2);
+  }
+});
+
 test("a text that reads many rows is planned by itself", async () => {
   const { plans, compare } = await openPair(manyRows);
   const isShared = async (text: string): Promise<boolean> => {
