@@ -43,7 +43,7 @@ const shortRowsMax = { allKept: 256, someDropped: 64 } as const;
 /** The first rows of a read show whether most fail the filter. */
 const sampleRows = 32;
 
-/** A filtered scan of a whole table that its limit has not ended by the time it would ask for so many rows goes on in columns. */
+/** A filtered scan that is to ask for so many rows goes on in columns: of a whole table, or of a span in which most rows fail. */
 const rowsBeforeColumns = 4 * batchRowsMax;
 
 /** The entries of several spans are gathered up to these bounds. The operator above may want only the first row. */
@@ -145,9 +145,7 @@ export class ScanOperator implements Operator {
     }
     if (this.#isPrimary && this.#filter?.suspends === false) {
       this.#sieve = once(() => RowSieve.of(plan, compile));
-      this.#lateColumns = once(() =>
-        ColumnScan.of({ ...plan, limitHint: undefined }, compile, reading),
-      );
+      this.#lateColumns = once(() => ColumnScan.ofRest(plan, compile, reading));
     }
     this.#skipped = skipped;
     keepLayout(this);
@@ -472,7 +470,8 @@ export class ScanOperator implements Operator {
         }
         return;
       }
-      const columns = rowsMax > rowsBeforeColumns ? this.#lateColumns?.() : undefined;
+      const isSifting = this.#plan.constraint === undefined || 2 * counts.kept < counts.read;
+      const columns = isSifting && rowsMax > rowsBeforeColumns ? this.#lateColumns?.() : undefined;
       if (columns !== undefined) {
         yield* asBatches(columns.runRest(rest, frame), frame.run.pacer);
         return;

@@ -42,6 +42,27 @@ test("a scan whose spans have few rows mostly goes by rows, and by columns again
   expect(await runs("CASE WHEN g <= 10 THEN 9 ELSE 300 END")).toBeGreaterThan(60);
 });
 
+test.for([
+  ["id > 10 AND id % 2000 = 0", true, ["2000", "4000", "6000", "8000"]],
+  ["id > 10 AND id < 7000 AND id % 3000 = 0", true, ["3000", "6000"]],
+  ["id > 10 AND id % 2000 <> 0", false, ["11", "12", "13", "14"]],
+] as const)(
+  "a page of rows with %s goes on in columns: %s",
+  async ([condition, isColumnar, ids]) => {
+    const session = await (await SqlClient.inMemory()).connect();
+    await runText(
+      session,
+      "CREATE TABLE t (id int PRIMARY KEY); INSERT INTO t SELECT generate_series(1, 12000)",
+    );
+    const blockOf = vi.spyOn(TableColumns.prototype, "blockOf");
+    const { results } = await runText(
+      session,
+      `SELECT id FROM t WHERE ${condition} ORDER BY id LIMIT 4`,
+    );
+    expect([results[0]?.rows.flat(), blockOf.mock.calls.length > 0]).toEqual([ids, isColumnar]);
+  },
+);
+
 test("sums of columns stay exact beyond a double, in one group and in several", async () => {
   const session = await (await SqlClient.inMemory()).connect();
   const rowsOf = async (text: string) => (await runText(session, text)).results.at(-1)?.rows;

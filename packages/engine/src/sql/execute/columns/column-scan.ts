@@ -103,6 +103,16 @@ export class ColumnScan {
     });
   }
 
+  /** For `runRest`, whatever limit the scan has. */
+  static ofRest(
+    plan: ScanPlan,
+    compile: (expression: Expression) => Compiled,
+    reading: ReadOptions,
+  ): ColumnScan | undefined {
+    const all = { ...plan, limitHint: undefined };
+    return ColumnScan.of(all, compile, reading) ?? ColumnScan.ofSpan(all, compile, reading);
+  }
+
   /** Whether the next run had better go by rows: no plan tells how many a span has, but the runs before it do. */
   get leavesRunToRows(): boolean {
     return this.#rowRunsLeft > 0;
@@ -143,7 +153,8 @@ export class ColumnScan {
     const { table, indexId } = plan;
     const reads = isWhole ? run.usage.table(table.id).whole : run.usage.index(table.id, indexId);
     if (rest === undefined) reads.scans++;
-    const span = this.#ranges === undefined ? this.#whole : await spanOf(this.#ranges, frame);
+    const ranges = this.#ranges;
+    const span = ranges === undefined ? this.#whole : (rest ?? (await spanOf(ranges, frame)));
     if (span === undefined) return;
     if (transaction.readTimestamp === undefined) await transaction.expectScans([span]);
     const selection = new Selection();
