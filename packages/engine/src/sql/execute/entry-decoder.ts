@@ -1,6 +1,7 @@
 import { assert } from "#base/assert.ts";
 import { KeyReader } from "#base/key-encoding.ts";
-import { coversColumns, readableColumnIds } from "#catalog/covered-columns.ts";
+import { readableColumnIds } from "#catalog/covered-columns.ts";
+import { answersAlone, pinnedValues } from "#sql/bind/pinned-columns.ts";
 import type { Datum } from "#sql/types/datum.ts";
 import { findKeyColumnDecoder, type KeyColumnDecoder } from "#sql/types/key-codec.ts";
 import { rowFormat } from "./row-codec.ts";
@@ -20,12 +21,24 @@ export function entryDecoder(
   rows: EntryDecoder = codec.decoder(columnIds),
 ): EntryDecoder | undefined {
   if (index === codec.primary) return rows;
-  if (!coversColumns(codec.table, index.index, columnIds)) return undefined;
-  if (!index.covers) return new KeysDecoder(codec, index, columnIds);
+  if (!answersAlone(codec.table, index.index, columnIds)) return undefined;
+  const entries: EntryDecoder = index.covers
+    ? {
+        decode(_, entry) {
+          const { key, value } = codec.coveredRow(entry);
+          return rows.decode(key, value);
+        },
+      }
+    : new KeysDecoder(codec, index, columnIds);
+  const pinned = [...pinnedValues(codec.table, index.index)]
+    .map(([id, value]) => ({ slot: columnIds.indexOf(id), value }))
+    .filter(({ slot }) => slot !== -1);
+  if (pinned.length === 0) return entries;
   return {
-    decode(_, entry) {
-      const { key, value } = codec.coveredRow(entry);
-      return rows.decode(key, value);
+    decode(key, entry) {
+      const row = entries.decode(key, entry);
+      for (const { slot, value } of pinned) row[slot] = value;
+      return row;
     },
   };
 }

@@ -1,7 +1,8 @@
 import { allSteps, type Steps } from "#base/steps.ts";
-import { coversColumns, tieBreakerIds } from "#catalog/covered-columns.ts";
+import { tieBreakerIds } from "#catalog/covered-columns.ts";
 import { indexesOf, type IndexDescriptor } from "#catalog/descriptor.ts";
 import type { Expression } from "#sql/bind/expression.ts";
+import { answersAlone } from "#sql/bind/pinned-columns.ts";
 import type { ScanPlan } from "#sql/bind/query-plan.ts";
 import { allOf, conjunctsOf } from "./conjuncts.ts";
 import { comparisonsOf } from "./implied-bounds.ts";
@@ -138,7 +139,7 @@ function rank(scan: ScanPlan, match: IndexMatch): number {
     match.equalityCount * 10 +
     (match.hasRange ? 5 : 0) +
     (hasFewRows(scan.table, match.index) ? 3 : 0) +
-    (coversColumns(scan.table, match.index, scan.columnIds) ? 2 : 0) +
+    (answersAlone(scan.table, match.index, scan.columnIds) ? 2 : 0) +
     (isPrimary ? 1 : 0)
   );
 }

@@ -1,7 +1,8 @@
-import { coversColumns, tieBreakerIds } from "#catalog/covered-columns.ts";
+import { tieBreakerIds } from "#catalog/covered-columns.ts";
 import { hasNoNulls, indexesOf } from "#catalog/descriptor.ts";
 import type { Expression, SortKey } from "#sql/bind/expression.ts";
 import { sameExpression } from "#sql/bind/expression-walk.ts";
+import { answersAlone } from "#sql/bind/pinned-columns.ts";
 import { mapInputs } from "#sql/bind/plan-walk.ts";
 import type { LimitPlan, ProjectPlan, QueryPlan, ScanPlan } from "#sql/bind/query-plan.ts";
 import { isVolatile } from "#sql/bind/volatility.ts";
@@ -179,7 +180,7 @@ function orderedScan(
     const isPrimary = match.index.id === primaryId;
     // Without a filter all rows would be sorted, which costs more than an index that has their columns.
     const isEnough =
-      scan.filter === undefined && coversColumns(scan.table, match.index, scan.columnIds);
+      scan.filter === undefined && answersAlone(scan.table, match.index, scan.columnIds);
     if (!isPrimary && !isChosen && !isLimited && !isEnough) continue;
     const reverse = direction(scan, match, keys);
     if (reverse === undefined) continue;

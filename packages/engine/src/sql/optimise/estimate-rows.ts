@@ -24,7 +24,7 @@ import {
   givesBounds,
 } from "./estimate-keys.ts";
 import { hasKeyIn } from "./idle-joins.ts";
-import { predicateOf } from "./index-conditions.ts";
+import { conditionsBeyond, predicateOf } from "./index-conditions.ts";
 import { joinKey } from "./join-keys.ts";
 import { knownItems, knownValue, type KnownRun } from "./known-values.ts";
 import { guessedShare, isEquality, selectivity, slotOf } from "./selectivity.ts";
@@ -215,9 +215,12 @@ export class RowEstimator {
         : all * this.keys(scan).share;
     // The conditions of terms are in the filter as well.
     const answered = new Set(constraint?.terms?.map(({ condition }) => condition));
-    const rest = allOf(
-      conjunctsOf(filter).filter((one) => !answered.has(one) && !givesBounds(one, scan)),
-    );
+    // So are those of a partial index until the plan is done. With statistics, `keys` has counted them.
+    const conditions =
+      this.tableRows(table) === undefined
+        ? conjunctsOf(filter)
+        : conditionsBeyond(scan, indexOf(scan));
+    const rest = allOf(conditions.filter((one) => !answered.has(one) && !givesBounds(one, scan)));
     return read * this.#selectivity(rest, scan);
   }
 

@@ -69,10 +69,16 @@ export function dropImplied(plan: QueryPlan): QueryPlan {
   const index = plan.table.secondaryIndexes.find(({ id }) => id === plan.indexId);
   // Where a GIN index cannot find the rows, all rows of the table are looked at.
   if (index?.predicate === undefined || index.method === "gin") return plan;
-  const known = conditionsOf(plan, index).filter((condition) => condition !== undefined);
-  const conditions = conjunctsOf(plan.filter);
-  const rest = conditions.filter((one) => !hasSame(known, one));
-  return rest.length === conditions.length ? plan : { ...plan, filter: allOf(rest) };
+  const rest = conditionsBeyond(plan, index);
+  return rest.length === conjunctsOf(plan.filter).length ? plan : { ...plan, filter: allOf(rest) };
+}
+
+/** Those of the scan's filter that are no part of the index's predicate. */
+export function conditionsBeyond(scan: ScanPlan, index: IndexDescriptor): readonly Expression[] {
+  const conditions = conjunctsOf(scan.filter);
+  if (index.predicate === undefined) return conditions;
+  const known = conditionsOf(scan, index).filter((condition) => condition !== undefined);
+  return conditions.filter((one) => !hasSame(known, one));
 }
 
 /** What the rows of a partial index satisfy, over the scan's row. */

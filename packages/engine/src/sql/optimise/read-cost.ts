@@ -1,4 +1,4 @@
-import { coversColumns } from "#catalog/covered-columns.ts";
+import { answersAlone } from "#sql/bind/pinned-columns.ts";
 import type { ScanPlan } from "#sql/bind/query-plan.ts";
 import { indexOf, isByWholeKeys } from "./estimate-keys.ts";
 import type { RowEstimator } from "./estimate-rows.ts";
@@ -48,7 +48,7 @@ export function readCost(scan: ScanPlan, estimator: RowEstimator): ReadCost | un
     return { cost: wholeCost, rows: all, isKnown: true };
   }
   const { share, searches, isKnown } = estimator.keys(scan);
-  const hasRows = isPrimary || coversColumns(table, indexOf(scan), scan.columnIds);
+  const hasRows = isPrimary || answersAlone(table, indexOf(scan), scan.columnIds);
   const fetchCost = hasRows ? 0 : cost.fetch;
   if (isByWholeKeys(scan)) {
     return { cost: searches * (cost.fetch + fetchCost), rows: searches, isKnown: true };

@@ -1,5 +1,4 @@
 import type { Steps } from "#base/steps.ts";
-import { coversColumns } from "#catalog/covered-columns.ts";
 import { indexesOf } from "#catalog/descriptor.ts";
 import type { IndexDescriptor } from "#catalog/descriptor.ts";
 import { deparse, deparseAggregate, deparseSortKey } from "#sql/bind/deparse.ts";
@@ -8,6 +7,7 @@ import type { Expression, Subquery } from "#sql/bind/expression.ts";
 import { partsOf } from "#sql/bind/expression-parts.ts";
 import { sameExpression, someExpression } from "#sql/bind/expression-walk.ts";
 import { indexOperandText } from "#sql/bind/index-text.ts";
+import { answersAlone } from "#sql/bind/pinned-columns.ts";
 import { inputsOf, mapOwnExpressions } from "#sql/bind/plan-walk.ts";
 import type { JoinPlan, KeyBound, QueryPlan, ScanPlan, TermSearch } from "#sql/bind/query-plan.ts";
 import type { ExplainOptions } from "#sql/bind/statement.ts";
@@ -348,7 +348,7 @@ class PlanDescriber {
     }
     const backward = plan.reverse ? " Backward" : "";
     const name = quoteIdentifier(index?.name ?? "");
-    const isCovered = index !== undefined && coversColumns(table, index, plan.columnIds);
+    const isCovered = index !== undefined && answersAlone(table, index, plan.columnIds);
     const kind = isCovered ? "Index Only Scan" : "Index Scan";
     return this.#make(plan, kind, `${kind}${backward} using ${name} on ${on}`, [], {
       details,

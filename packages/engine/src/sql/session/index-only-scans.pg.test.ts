@@ -41,6 +41,49 @@ const statements = Object.entries(values).flatMap(([type, value]) => [
   "DROP TABLE t",
 ]);
 
+const oneValue = {
+  smallint: "-5",
+  text: "é1",
+  "char(4)": "4",
+  numeric: "1.0",
+  float8: "0",
+  date: "2000-01-01",
+  interval: "1 day",
+  mood: "sad",
+};
+
+/** The condition of a partial index says what a column has in all its rows, or only seems to. */
+const pinned = [
+  ...Object.entries(oneValue).flatMap(([type, literal]) => {
+    const value = values[type as keyof typeof oneValue];
+    const condition = `v = '${literal}'`;
+    return [
+      `CREATE TABLE t AS SELECT g AS id, g % 2 AS a, (${value})::${type} AS v FROM generate_series(1, 30) g`,
+      "ALTER TABLE t ADD PRIMARY KEY (id)",
+      `CREATE INDEX ON t (a) WHERE ${condition}`,
+      `SELECT id, v::text FROM t WHERE a IN (0, 1) AND ${condition} ORDER BY id + 0`,
+      "DROP TABLE t",
+    ];
+  }),
+  "CREATE TABLE t (id int PRIMARY KEY, a int, yes bool, s varchar(3), n int8, c char(3))",
+  `INSERT INTO t SELECT g, 1, (ARRAY[true, false])[g % 3], (ARRAY['x', 'x '])[g % 3], g % 2, 'x'
+     FROM generate_series(1, 12) g`,
+  "ALTER TABLE t ADD later text DEFAULT 'old'",
+  "UPDATE t SET later = NULL WHERE id < 4",
+  ...[
+    ...["yes", "NOT yes", "yes IS FALSE", "yes IS NOT TRUE", "yes = false", "NOT (yes IS TRUE)"],
+    ...["s = 'x'", "s = 'x'::char(3)", "s IS NULL", "n = 1", "n = 1.0", "c::text = 'x'"],
+    "later IS NULL",
+  ].flatMap((condition) => {
+    const [column] = /yes|later|\b[snc]\b/.exec(condition) ?? [];
+    return ["", "INCLUDE (id)"].flatMap((include) => [
+      `CREATE INDEX part ON t (a) ${include} WHERE ${condition}`,
+      `SELECT id, ${column} FROM t WHERE a = 1 AND ${condition} ORDER BY id + 0`,
+      "DROP INDEX part",
+    ]);
+  }),
+];
+
 /** More spans than are gathered at a time, and one with more entries than a read takes. */
 const manySpans = [
   "CREATE TABLE t (id int PRIMARY KEY, k int, note text)",
@@ -54,6 +97,7 @@ const manySpans = [
 
 test.skipIf(oracleUrl === undefined).for([
   ["the keys of an index give the values of the rows, of any type", statements],
+  ["so does the condition of a partial index", pinned],
   ["entries of many spans keep their order", manySpans],
 ] as const)("%s", async ([, texts]) => {
   const client = await SqlClient.open(new MemoryKv(), simRuntime(1), 1);
@@ -70,13 +114,17 @@ test.skipIf(oracleUrl === undefined).for([
   }
 });
 
-test("an index with an order of its own answers without the rows", async () => {
+test.each([
+  ["(owner, at DESC)", "SELECT id, at FROM t WHERE owner = 1 ORDER BY at DESC"],
+  ["(owner) WHERE at IS NULL", "SELECT count(*) FROM t WHERE owner = 1 AND at IS NULL"],
+  ["(at) WHERE note = 'a'", "SELECT id, note FROM t WHERE at = '2026-01-01' AND note = 'a'"],
+])("an index on %s answers without the rows", async (definition, query) => {
   const session = await (await SqlClient.inMemory()).connect();
   const { results } = await runText(
     session,
-    `CREATE TABLE t (id int PRIMARY KEY, owner int, at date, note text);
-     CREATE INDEX ON t (owner, at DESC);
-     EXPLAIN SELECT id, at FROM t WHERE owner = 1 ORDER BY at DESC`,
+    `CREATE TABLE t (id int PRIMARY KEY, owner int, at date, note varchar(9));
+     CREATE INDEX part ON t ${definition};
+     EXPLAIN ${query}`,
   );
-  expect(results.at(-1)?.rows.join()).toContain("Index Only Scan using t_owner_at_idx");
+  expect(results.at(-1)?.rows.join()).toContain("Index Only Scan using part");
 });
