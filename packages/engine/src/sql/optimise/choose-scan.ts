@@ -31,7 +31,7 @@ export interface Demand {
 export const fullDemand: Demand = { skipsLocked: false, isWriting: false, share: undefined };
 
 /** Statistics are never exact: another way to read is taken only if it saves this much, in the units of `cost`. */
-const savingMin = 500;
+export const savingMin = 500;
 
 /** About what a search in a GIN index reads at least. */
 const rowsBesideTermsMax = 200;

@@ -3,7 +3,7 @@ import { parametersOf } from "#sql/bind/parameter-values.ts";
 import { inputsOf, mapOwnExpressions } from "#sql/bind/plan-walk.ts";
 import type { QueryPlan, ScanPlan } from "#sql/bind/query-plan.ts";
 import { indexMatches, useIndex } from "./choose-index.ts";
-import { isFarCheaper, type Demand } from "./choose-scan.ts";
+import { isFarCheaper, savingMin, type Demand } from "./choose-scan.ts";
 import { isByWholeKeys } from "./estimate-keys.ts";
 import type { RowEstimator } from "./estimate-rows.ts";
 import { cost, manyRowsMin, readCost } from "./read-cost.ts";
@@ -97,8 +97,10 @@ function findingOfOne(guess: GuessedScan, estimator: RowEstimator): Finding {
   const read = readCost(scan, estimator);
   if (read === undefined) return "right";
   const isSettled = isOpen && read.isKnown;
-  if (read.rows < manyRowsMin) return isSettled && read.rows < rowsMin ? "few" : "right";
-  let finding: Finding = isSettled ? "many" : "right";
+  const isMany = read.rows >= manyRowsMin;
+  if (isSettled && !isMany && read.rows < rowsMin) return "few";
+  let finding: Finding = isSettled && isMany ? "many" : "right";
+  if (read.cost <= savingMin) return finding;
   for (const rival of rivals) {
     const other = readCost(rival, estimator);
     if (other?.isKnown !== true || !isFarCheaper(other, read, stopsEarly)) continue;

@@ -89,3 +89,13 @@ test("runs that find few rows share a plan, which reads no table whole", async (
   expect(await countOf("3001, 3010, 'none'")).toEqual([["10"]]);
   expect(planning).not.toHaveBeenCalled();
 });
+
+test("a short range is read instead of a tenant's few hundred rows", async () => {
+  const { run, planOf } = await open();
+  await run(`INSERT INTO jobs SELECT g, 's' || g % 20, g FROM generate_series(31, 6000) g;
+    CREATE INDEX by_state ON jobs (state); CREATE INDEX by_day ON jobs (day); ANALYZE jobs;
+    PREPARE some_days (text, int, int) AS SELECT id FROM jobs WHERE state = $1 AND day BETWEEN $2 AND $3`);
+  expect(await planOf("EXECUTE some_days ('s5', 1000, 4000)")).toContain("using by_state");
+  expect(await planOf("EXECUTE some_days ('s5', 1000, 1010)")).toContain("using by_day");
+  expect((await run("EXECUTE some_days ('s5', 2000, 2010)"))?.rows).toEqual([["2005"]]);
+});
