@@ -44,3 +44,12 @@ test("the weights of binary numerics count as exponents do", () => {
   expect(arrayOf(10)).toMatchObject({ itemCount: 10 });
   expect(() => arrayOf(11)).toThrow(refusal);
 });
+
+test("so do those in the fields of a binary row", () => {
+  const writer = new ByteWriter().u32(11);
+  const field = Uint8Array.of(0, 1, 0x61, 0xa8, 0, 0, 0, 0, 0, 1);
+  for (let at = 0; at < 11; at++) writer.u32(oids.numeric).u32(field.length).raw(field);
+  expect(() => allSteps(parseBinaryInSteps(oids.record, writer.finish(), context))).toThrow(
+    refusal,
+  );
+});

@@ -7,6 +7,7 @@ import { oids } from "#sql/types/builtin-types.ts";
 import { SqlRecord } from "#sql/types/datum.ts";
 import type { Datum } from "#sql/types/datum.ts";
 import type { InputContext } from "#sql/types/format-settings.ts";
+import { limitingZeros } from "#sql/types/implied-zeros.ts";
 import { steppedDepthMax } from "#sql/types/nested-steps.ts";
 import { completeRecord } from "#sql/types/record-fields.ts";
 import { defineType } from "#sql/types/sql-type.ts";
@@ -32,6 +33,7 @@ function readRecord(reader: BinaryReader, context: InputContext, types: TypeDire
   }
   const fields: Datum[] = [];
   const fieldTypeOids: number[] = [];
+  const read = limitingZeros(readField);
   for (let index = 0; index < count; index++) {
     const typeOid = reader.uint32();
     const type = types.find(typeOid);
@@ -39,7 +41,7 @@ function readRecord(reader: BinaryReader, context: InputContext, types: TypeDire
       throw new SqlError("undefined_object", `type with OID ${typeOid} does not exist`);
     }
     fieldTypeOids.push(typeOid);
-    fields.push(readField(type, reader, context));
+    fields.push(read(type, reader, context));
   }
   return new SqlRecord(fields, fieldTypeOids);
 }
