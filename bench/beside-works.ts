@@ -4,6 +4,7 @@ import { copyMs, fillFacts, newTableName, scansMs, searchMs } from "./bulk-works
 import { crowdLines, measureCrowds } from "./crowd-works.ts";
 import { joinNames, joinsMs, seedStays } from "./join-works.ts";
 import { timed } from "./observe.ts";
+import { pageNames, pagesMs, seedTasks } from "./page-works.ts";
 import {
   inSession,
   runWorkload,
@@ -193,6 +194,13 @@ export const works: readonly Work[] = [
     beside: "single",
     prepare: seedRelations,
     measure: textsMs,
+  },
+  {
+    name: "pages",
+    lines: pageNames.map((name) => ({ name, unit: "ms" })),
+    beside: "single",
+    prepare: seedTasks,
+    measure: pagesMs,
   },
   {
     name: "scan",
