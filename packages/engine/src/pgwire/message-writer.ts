@@ -1,4 +1,5 @@
 import { assert } from "#base/assert.ts";
+import { integerDigitsMax, putInteger } from "#base/decimal-digits.ts";
 import { SqlError } from "#base/errors.ts";
 import type { ClientEncoding } from "#sql/types/client-encoding.ts";
 import type { StoredPrinter } from "#sql/types/sql-type.ts";
@@ -172,21 +173,9 @@ export class MessageWriter {
 
   /** A 4-byte length and a 32-bit integer in decimal. */
   integerValue(value: number): void {
-    this.#reserve(15);
-    const buffer = this.#buffer;
+    this.#reserve(4 + integerDigitsMax);
     const from = this.#at + 4;
-    let at = from;
-    if (value < 0) buffer[at++] = 0x2d;
-    // V8 divides an unsigned integer by multiplying, which halves the time.
-    let rest = Math.abs(value) >>> 0;
-    let digits = 1;
-    for (let bound = 10; digits < 10 && rest >= bound; bound *= 10) digits++;
-    for (let place = at + digits - 1; place >= at; place--) {
-      const tens = (rest / 10) >>> 0;
-      buffer[place] = 0x30 + rest - tens * 10;
-      rest = tens;
-    }
-    at += digits;
+    const at = putInteger(this.#buffer, from, value);
     this.#view.setInt32(this.#at, at - from);
     this.#at = at;
   }

@@ -1,3 +1,4 @@
+import { integerDigitsMax, putInteger } from "#base/decimal-digits.ts";
 import { textOfUtf8 } from "#base/utf8-text.ts";
 import type { CopyFormat } from "#sql/bind/copy-format.ts";
 import type { StoredPrinter } from "#sql/types/sql-type.ts";
@@ -33,13 +34,14 @@ export class LineBytes {
 
   /** Adds the value at a place of a stored row. False: the printer has given up, and nothing is added. */
   print(printer: StoredPrinter, stored: Uint8Array, place: number): boolean {
-    const out = this.#roomFor(printedBytesExpected(place));
-    const start = this.#at;
-    const end = printer(stored, place, out, start);
-    if (end === -1) return false;
-    if (this.#cells.mayQuote(out, start, end, this.#field)) this.add(textOfUtf8(out, start, end));
-    else this.#endField(end);
-    return true;
+    const end = printer(stored, place, this.#roomFor(printedBytesExpected(place)), this.#at);
+    if (end !== -1) this.#takePrinted(end);
+    return end !== -1;
+  }
+
+  /** Of 32 bits. */
+  addInteger(value: number): void {
+    this.#takePrinted(putInteger(this.#roomFor(integerDigitsMax), this.#at, value));
   }
 
   add(field: string | null): void {
@@ -53,6 +55,14 @@ export class LineBytes {
   end(): Uint8Array {
     this.#buffer[this.#at - 1] = lineFeed;
     return this.#buffer.subarray(0, this.#at);
+  }
+
+  /** The next field has been written up to there, as if it needed no quotes. */
+  #takePrinted(end: number): void {
+    const out = this.#buffer;
+    const start = this.#at;
+    if (this.#cells.mayQuote(out, start, end, this.#field)) this.add(textOfUtf8(out, start, end));
+    else this.#endField(end);
   }
 
   /** Returns where the text ends. */

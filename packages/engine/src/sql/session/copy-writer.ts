@@ -1,3 +1,4 @@
+import { numberOf } from "#base/int64.ts";
 import type { Steps } from "#base/steps.ts";
 import type { CopyFormat } from "#sql/bind/copy-format.ts";
 import type { OutputColumn } from "#sql/bind/query-plan.ts";
@@ -82,7 +83,9 @@ export class RowLines {
       const datum = row[column] ?? null;
       const print = this.#printers[column];
       if (print && typeof datum === "number" && line.print(print, stored, datum)) continue;
-      line.add(this.#textOf(column, datum, stored));
+      const integer = integerOf(datum, this.#types[column]);
+      if (integer === undefined) line.add(this.#textOf(column, datum, stored));
+      else line.addInteger(integer);
     }
     return line.end();
   }
@@ -103,6 +106,14 @@ export class RowLines {
     if (stored && isPlace(datum, type)) return formatter(datumAtPlace(type, stored, datum));
     return this.#texts.textOf(column, datum) ?? formatter(datum);
   }
+}
+
+/** Undefined unless the text of the value is that of a 32-bit integer. */
+function integerOf(datum: Datum, type: SqlType | undefined): number | undefined {
+  if (typeof datum === "number") return type?.text.direct === "integer" ? datum : undefined;
+  if (typeof datum !== "bigint" || type?.text.direct !== "bigint") return undefined;
+  const near = numberOf(datum);
+  return Math.abs(near) < 2 ** 31 ? near : undefined;
 }
 
 function isLongText(datum: Datum): boolean {
