@@ -115,7 +115,7 @@ export interface RunSizes {
   /** The entries that each of the scans and their rivals finds; -1 where that is not known. */
   readonly rows: readonly number[];
   /** The parameters in their keys. */
-  readonly parameters: readonly number[];
+  readonly parameters: ReadonlySet<number>;
 }
 
 export function sizesOf(guesses: readonly GuessedScan[], estimator: RowEstimator): RunSizes {
@@ -128,7 +128,7 @@ export function sizesOf(guesses: readonly GuessedScan[], estimator: RowEstimator
     const read = readCost(scan, estimator);
     return read?.isKnown === true ? read.rows : -1;
   });
-  return { rows, parameters: parametersOf(keys) };
+  return { rows, parameters: new Set(parametersOf(keys)) };
 }
 
 /** Of the largest table that is read whole below a join. */

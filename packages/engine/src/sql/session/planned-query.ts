@@ -41,13 +41,12 @@ import { visitNodes } from "#sql/plan/visit-nodes.ts";
 import type { Row } from "#sql/types/datum.ts";
 import type { EvalContext } from "#sql/types/function.ts";
 import {
-  limitParameters,
   variantByIndexes,
-  variantBySizes,
   variantBySwitches,
   withConstants,
   type Variant,
 } from "./query-variants.ts";
+import { SizedPlans } from "./sized-plans.ts";
 import type { PlanStatistics } from "./statistics/plan-statistics.ts";
 
 export interface PlanningContext extends Omit<OptimiserContext, "listeners"> {
@@ -81,8 +80,6 @@ interface Guessed extends Source {
   readonly patterns: readonly PatternTest[];
   readonly switches: readonly Expression[];
   readonly indexes: readonly OpenIndex[];
-  /** The parameters of LIMIT and OFFSET. Undefined: it has too many parameters for variants. */
-  readonly limits: readonly number[] | undefined;
 }
 
 /** The plan that reads all rows, for one that has not found its first ones early. */
@@ -130,7 +127,7 @@ export class PlannedQuery {
   readonly #source: Source | undefined;
   /** Shared by a query, its variants and theirs. `path`: the names that lead to this one. */
   #variants: { readonly plans: Map<string, PlannedQuery>; readonly path: string } | undefined;
-  #isForFewRows = false;
+  #sized: SizedPlans<PlannedQuery> | undefined;
   #parts: CompiledParts | undefined;
   #operator: Operator | undefined;
   #printedOperator: Operator | undefined;
@@ -217,10 +214,7 @@ export class PlannedQuery {
       for (const table of bound.tables) statistics.of(table);
     const scans = guessedScans(open, plan, new RowEstimator(context));
     const hasGuessed = [scans, patterns, switches, indexes].some(({ length }) => length > 0);
-    const limits = hasVariants && scans.length > 0 ? limitParameters(query.plan) : undefined;
-    const guessed = hasGuessed
-      ? { bound, query, scans, patterns, switches, indexes, limits }
-      : undefined;
+    const guessed = hasGuessed ? { bound, query, scans, patterns, switches, indexes } : undefined;
     return new PlannedQuery(parts, catalogVersion, statistics, guessed);
   }
 
@@ -242,7 +236,7 @@ export class PlannedQuery {
 
   *#forValues(parameters: Row, scope: PlanningSession["scope"]): Steps<PlannedQuery> {
     if (this.#guessed === undefined) return this;
-    const { scans, patterns, switches, indexes, limits, bound, query } = this.#guessed;
+    const { scans, patterns, switches, indexes, bound, query } = this.#guessed;
     const context = { statistics: this.#statistics, evalContext: scope.context(), parameters };
     const variant =
       variantBySwitches(query.plan, switches, parameters, context.evalContext) ??
@@ -258,9 +252,16 @@ export class PlannedQuery {
     });
     const finding = narrowing.length === 0 ? findingOf(scans, estimator) : undefined;
     if (finding === "right") return this;
-    if (finding === "few" && limits !== undefined) {
-      const sized = variantBySizes(query.plan, sizesOf(scans, estimator), limits, parameters);
-      return yield* this.#planOf(sized, this.#guessed, scope);
+    if (finding === "few") {
+      const sized = (this.#sized ??= new SizedPlans(query.plan));
+      const sizes = sized.classOf(sizesOf(scans, estimator), parameters);
+      const kept = sized.find(sizes);
+      if (kept !== undefined) return kept;
+      const ofClass = { ...context, parameters: sizes.values };
+      return sized.keep(
+        sizes,
+        yield* PlannedQuery.inSteps(bound, query, this.catalogVersion, ofClass),
+      );
     }
     const plan = withConstants(
       query.plan,
@@ -273,7 +274,7 @@ export class PlannedQuery {
   /** The plan that is kept for runs of few rows, if these values take it. It is made in one go. */
   forFewRows(parameters: Row, scope: PlanningSession["scope"]): PlannedQuery | undefined {
     const planned = allSteps(this.#forValues(parameters, scope));
-    return planned.#isForFewRows ? planned : undefined;
+    return this.#sized?.has(planned) === true ? planned : undefined;
   }
 
   get mayFallBack(): boolean {
@@ -296,7 +297,7 @@ export class PlannedQuery {
   }
 
   *#planOf(
-    { name, plan, values }: Variant,
+    { name, plan }: Variant,
     { bound, query }: Guessed,
     scope: PlanningSession["scope"],
   ): Steps<PlannedQuery> {
@@ -305,11 +306,9 @@ export class PlannedQuery {
     const path = name && `${this.#variants.path}\n${name}`;
     const kept = path === undefined ? undefined : plans.get(path);
     if (kept !== undefined) return kept;
-    const evalContext = scope.context();
-    const context = { statistics: this.#statistics, evalContext, parameters: values };
+    const context = { statistics: this.#statistics, evalContext: scope.context() };
     const varied = { ...query, plan: plan() };
     const planned = yield* PlannedQuery.inSteps(bound, varied, this.catalogVersion, context);
-    planned.#isForFewRows = values !== undefined;
     if (path !== undefined && plans.size < keptVariantsMax) {
       plans.set(path, planned);
       planned.#variants = { plans, path };

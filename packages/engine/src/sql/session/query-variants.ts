@@ -1,12 +1,10 @@
 import type { Expression } from "#sql/bind/expression.ts";
-import { parametersOf, withParameterValues } from "#sql/bind/parameter-values.ts";
+import { withParameterValues } from "#sql/bind/parameter-values.ts";
 import { mapPlanExpressions } from "#sql/bind/plan-walk.ts";
 import type { QueryPlan } from "#sql/bind/query-plan.ts";
 import type { OpenIndex } from "#sql/optimise/open-indexes.ts";
 import { settingOf, withSettings } from "#sql/optimise/parameter-switches.ts";
-import type { RunSizes } from "#sql/optimise/wrong-guesses.ts";
-import { visitNodes } from "#sql/plan/visit-nodes.ts";
-import { SqlArray, type Datum, type Row } from "#sql/types/datum.ts";
+import type { Datum, Row } from "#sql/types/datum.ts";
 import type { EvalContext } from "#sql/types/function.ts";
 
 /**
@@ -17,8 +15,6 @@ export interface Variant {
   /** Undefined: it is not to be kept. */
   readonly name: string | undefined;
   readonly plan: () => QueryPlan;
-  /** What the planner's estimates may go by. Most parameters have none. */
-  readonly values?: Row;
 }
 
 const namedTextLengthMax = 256;
@@ -46,43 +42,6 @@ export function variantByIndexes(
   const names = numbers.map((number) => nameOf(values[number - 1] ?? null));
   const name = names.includes(undefined) ? undefined : `values ${numbers.join()} ${names.join()}`;
   return { name, plan: () => withConstants(plan, values, numbers) };
-}
-
-/**
- * For runs that find about as many rows as this one. Other values stay unknown, so that the plan suits all of them, except for the lengths
- * of arrays and for limits.
- */
-export function variantBySizes(
-  plan: QueryPlan,
-  { rows, parameters }: RunSizes,
-  limits: readonly number[],
-  all: Row,
-): Variant {
-  const sizes = [...rows];
-  const values: Datum[] = [];
-  for (const [at, value] of all.entries()) {
-    const isLimit = limits.includes(at + 1);
-    if (value instanceof SqlArray) sizes.push(value.itemCount);
-    else if (isLimit) sizes.push(Number(value ?? -1));
-    else if (!parameters.includes(at + 1)) continue;
-    values[at] = value;
-  }
-  return { name: `sizes ${sizes.map(sizeClassOf).join()}`, plan: () => plan, values };
-}
-
-/** Those of one class differ by a factor of four at most. */
-function sizeClassOf(size: number): number {
-  return size < 0 ? -1 : Math.floor(Math.log2(Math.max(1, size)) / 2);
-}
-
-/** The numbers of the parameters in the query's LIMIT and OFFSET clauses. */
-export function limitParameters(plan: QueryPlan): readonly number[] {
-  const counts: Expression[] = [];
-  visitNodes(plan, (node) => {
-    if (node.kind === "limit")
-      counts.push(...[node.limit, node.offset].flatMap((one) => one ?? []));
-  });
-  return parametersOf(counts);
 }
 
 /** The plan with constants in the place of the parameters that have these numbers. */
