@@ -214,6 +214,9 @@ export class LockingReads {
       const older = (await snapshot.get(taken))[Symbol.iterator]();
       return values.map((_, at) => (skipped.has(at) ? undefined : older.next().value));
     }
+    // A row may have been found in an index alone. That it has changed since is an error all the same, as in PostgreSQL.
+    if (this.#mustBeUnchanged(options) && this.#isAboveSnapshot(seen.writtenAt))
+      snapshot.trackKeys(taken);
     if (!(await snapshot.see(location, seen, options.mayStay))) return "stale";
     // Another read has moved the snapshot past this time.
     if (snapshot.isPast(seen.timestamp)) return "again";
@@ -235,6 +238,11 @@ export class LockingReads {
     if (isolation !== "readCommitted" || strength !== "keyShare") return false;
     if (timestamp === undefined || !isBefore(timestamp, writtenAt)) return false;
     return keys.every((key) => locks.isKeptAt(key, timestamp));
+  }
+
+  #mustBeUnchanged({ isWithoutValues, strength }: LockOptions): boolean {
+    const { isolation } = this.#parts;
+    return isolation === "repeatableRead" && isWithoutValues === true && strength !== "keyShare";
   }
 
   #isAboveSnapshot(writtenAt: Timestamp | undefined): boolean {

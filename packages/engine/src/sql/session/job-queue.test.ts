@@ -86,10 +86,28 @@ test.each([
   expect(await time.run(other(next(1)))).toContain(String(jobCount));
 });
 
+test.each([
+  ["REPEATABLE READ", "runs = 7", "", "40001"],
+  ["REPEATABLE READ", "state = 'done'", "", "40001"],
+  ["REPEATABLE READ", "state = 'done'", "SKIP LOCKED", "40001"],
+  ["SERIALIZABLE", "state = 'done'", "", "40001"],
+  ["SERIALIZABLE", "state = 'done'", "SKIP LOCKED", String(jobCount - 1)],
+])(
+  "under %s, a job that is found in the index alone after SET %s is not taken %s",
+  async (level, change, skip, answer) => {
+    const { time, connect, first } = await open(122);
+    const other = await connect(2);
+    await time.run(first(`BEGIN ISOLATION LEVEL ${level}; SELECT FROM jobs WHERE id = 0`));
+    await time.runFor(1_000);
+    await time.run(other(`UPDATE jobs SET ${change} WHERE id = ${jobCount}`));
+    expect(await time.run(first(next(1).replace("SKIP LOCKED", skip)))).toContain(answer);
+  },
+);
+
 test("the next job is found without reading those that wait behind it", async () => {
   const { time, first } = await open(121);
   const plan = await time.run(first(`EXPLAIN (ANALYZE, TIMING OFF, COSTS OFF) ${next(1)}`));
-  expect(plan).toMatch(/Index Scan using jobs_due_idx on jobs +\(actual rows=1 /);
+  expect(plan).toMatch(/Index Only Scan using jobs_due_idx on jobs +\(actual rows=1 /);
 });
 
 test.each([
