@@ -41,7 +41,7 @@ export interface LockOptions {
   readonly isPassing?: boolean;
   /** With `isPassing`: the transaction has locked the table of the keys, so it only waits for those who were there before. */
   readonly isUnderTableLock?: boolean;
-  /** The caller has read the keys at the snapshot, and does not look at the values of the answer. */
+  /** The caller has found the keys at the snapshot, if only in an index, and does not look at the values of the answer. */
   readonly isWithoutValues?: boolean;
   /** The client has asked for the lock, and may count on it for other keys. The commit gets 40001 if the lock is lost. */
   readonly mustLast?: boolean;
