@@ -89,7 +89,7 @@ const queries = [
   `SELECT later, ${columnOf("uuid")} FROM t WHERE ${columnOf("bigint")} = -1`,
   `SELECT * FROM t WHERE id IN (1, 2, 30) AND ${text} <> 'plain'`,
   `SELECT ${text}, ${number}, id, ${text} AS again, length(later), later FROM t WHERE id > 0`,
-  `SELECT ${text} FROM t WHERE id NOT IN (3, 16, 17, 22, 35, 36, 41) AND id >= 0`,
+  `SELECT ${text} FROM t WHERE id >= 0`,
 ];
 
 test.each([

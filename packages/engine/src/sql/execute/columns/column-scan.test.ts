@@ -43,12 +43,12 @@ test("a scan whose spans have few rows mostly goes by rows, and by columns again
 });
 
 test.for([
-  ["id > 10 AND id % 2000 = 0", true, ["2000", "4000", "6000", "8000"]],
-  ["id > 10 AND id < 7000 AND id % 3000 = 0", true, ["3000", "6000"]],
-  ["id > 10 AND id % 2000 <> 0", false, ["11", "12", "13", "14"]],
+  ["id > 10 AND id % 2000 = 0", 0, true, ["2000", "4000", "6000", "8000"]],
+  ["id > 10 AND id < 7000 AND id % 3000 = 0", 0, true, ["3000", "6000"]],
+  ["id > 10 AND id % 2000 <> 0", 9_000, false, ["9015", "9016", "9017", "9018"]],
 ] as const)(
-  "a page of rows with %s goes on in columns: %s",
-  async ([condition, isColumnar, ids]) => {
+  "a page of rows with %s, behind %i others, goes on in columns: %s",
+  async ([condition, offset, isColumnar, ids]) => {
     const session = await (await SqlClient.inMemory()).connect();
     await runText(
       session,
@@ -57,7 +57,7 @@ test.for([
     const blockOf = vi.spyOn(TableColumns.prototype, "blockOf");
     const { results } = await runText(
       session,
-      `SELECT id FROM t WHERE ${condition} ORDER BY id LIMIT 4`,
+      `SELECT id FROM t WHERE ${condition} ORDER BY id LIMIT 4 OFFSET ${offset}`,
     );
     expect([results[0]?.rows.flat(), blockOf.mock.calls.length > 0]).toEqual([ids, isColumnar]);
   },
