@@ -111,6 +111,8 @@ export interface Call extends Typed {
   readonly isHalfOfCast?: true;
   /** The names that the call gives to its arguments, as `days => 1`: each with the argument's place. */
   readonly named?: readonly { readonly name: string; readonly at: number }[] | undefined;
+  /** Of a test against a pattern that parameters give: the plan is only for runs in which `prefixRange` of that has an end. */
+  readonly hasPrefix?: true;
   /** What computing it throws, whatever the row is. As in PostgreSQL, the query fails even if no row needs the value. */
   readonly failure?: SqlError;
 }

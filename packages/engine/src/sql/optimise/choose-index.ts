@@ -120,7 +120,9 @@ export function openPatterns(scan: ScanPlan): readonly PatternTest[] {
   const tests = conjunctsOf(scan.filter)
     .flatMap((one) => (one.kind === "or" ? one.args : [one]))
     .flatMap((one) => (one.kind === "call" ? (patternTest(one) ?? []) : []))
-    .filter(({ pattern }) => pattern.kind !== "constant" && isFixed(pattern));
+    .filter(
+      ({ pattern, hasPrefix }) => !hasPrefix && pattern.kind !== "constant" && isFixed(pattern),
+    );
   if (tests.length === 0) return tests;
   const matches = indexMatches(scan);
   return tests.filter(({ text }) =>

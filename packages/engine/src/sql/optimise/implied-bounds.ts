@@ -2,13 +2,14 @@ import type { Call, Expression, Or, RowComparison } from "#sql/bind/expression.t
 import { sameExpression } from "#sql/bind/expression-walk.ts";
 import { isVolatile } from "#sql/bind/volatility.ts";
 import { oids } from "#sql/types/builtin-types.ts";
+import type { Datum } from "#sql/types/datum.ts";
 import { conjunctsOf } from "./conjuncts.ts";
 import { isTooDeepToRepeat, readsOnly } from "./expression-facts.ts";
 import { commuted, isComparison, keyComparison, keyValue } from "./key-comparisons.ts";
 import type { FurtherPart, KeyComparison } from "./key-comparisons.ts";
-import { nearBound, type Side } from "./key-conversions.ts";
+import { converted, nearBound, type Side } from "./key-conversions.ts";
 import type { KeyParts } from "./key-parts.ts";
-import { patternTest, type PatternTest } from "./text-prefixes.ts";
+import { patternTest, prefixRange, type PatternTest } from "./text-prefixes.ts";
 
 /** A key of more columns than this is not paged through by hand. */
 export const pagingAlternativesMax = 8;
@@ -101,20 +102,32 @@ function ofOperator({ fn, args: [left, right] }: Call, parts: KeyParts): readonl
   return ofPair(left, fn.name, right, parts);
 }
 
-/** `name LIKE 'ab%'` lies between 'ab' and 'ac': texts are ordered by their code points. */
-function ofPattern({ text, pattern, prefixOf }: PatternTest, parts: KeyParts): readonly Bound[] {
-  const columnId = parts.idOf(text);
+function ofPattern(test: PatternTest, parts: KeyParts): readonly Bound[] {
+  const columnId = parts.idOf(test.text);
   const typeOid = columnId === undefined ? undefined : parts.typeOf(columnId);
   if (columnId === undefined || (typeOid !== oids.text && typeOid !== oids.varchar)) return [];
-  if (pattern.kind !== "constant" || typeof pattern.value !== "string") return [];
-  const [, start = "", last] = /^(.*)(.)$/su.exec(prefixOf(pattern.value)) ?? [];
-  if (last === undefined) return [];
-  const lower: Bound = { columnId, side: "lower", value: { ...pattern, value: start + last } };
-  const code = last.codePointAt(0) ?? 0;
-  // Surrogates follow the one, and nothing the other.
-  if (code === 0xd7ff || code === 0x10ffff) return [lower];
-  const behind = start + String.fromCodePoint(code + 1);
-  return [lower, { columnId, side: "upper", value: { ...pattern, value: behind } }];
+  return (["lower", "upper"] as const).flatMap((side) => {
+    const value = boundOfPattern(test, side);
+    return value === undefined ? [] : [{ columnId, side, value }];
+  });
+}
+
+function boundOfPattern(
+  { pattern, hasPrefix, prefixOf }: PatternTest,
+  side: Side,
+): Expression | undefined {
+  const boundOf = (value: Datum): string | null => {
+    const range = typeof value === "string" ? prefixRange(prefixOf(value)) : undefined;
+    return (side === "lower" ? range?.start : range?.end) ?? null;
+  };
+  if (pattern.kind === "constant") {
+    const value = boundOf(pattern.value);
+    return value === null ? undefined : { ...pattern, value };
+  }
+  if (!hasPrefix) return undefined;
+  const { fn, ...call } = converted(pattern, oids.text, boundOf);
+  const name = side === "lower" ? "prefix_start" : "prefix_end";
+  return { ...call, fn: { ...fn, name }, syntax: "function" };
 }
 
 /** `(a, b) > (1, 2)` has `a >= 1`, and means `a > 1 OR (a = 1 AND b > 2)`. */

@@ -62,10 +62,19 @@ export function knownItems(
   return cast && knownItems(cast, run)?.map(() => undefined);
 }
 
-/** Operators and casts, and what tells the time, as in `now() - interval '1 day'`. Other functions may take long. */
+/** What patterns are made with, and their bounds. */
+const cheapFunctions: ReadonlySet<string> = new Set([
+  "lower",
+  "upper",
+  "like_escape",
+  "prefix_start",
+  "prefix_end",
+]);
+
+/** Operators and casts, and what tells the time, as in `now() - interval '1 day'`. Most other functions may take long. */
 function isCheap({ fn, syntax, result, args }: Call): boolean {
   if (fn.volatility === "volatile" || fn.readsCatalog === true) return false;
   if (result.type.category === "D") return true;
-  if (syntax === "function" || syntax === "domain") return false;
+  if (syntax === "domain" || (syntax === "function" && !cheapFunctions.has(fn.name))) return false;
   return fn.volatility === "immutable" || args.every((arg) => arg.result.type.category === "D");
 }

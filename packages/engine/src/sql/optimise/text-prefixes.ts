@@ -17,17 +17,33 @@ const prefixFinders: Readonly<Record<string, (pattern: string) => string>> = {
 export interface PatternTest {
   readonly text: Expression;
   readonly pattern: Expression;
+  /** See `Call`. */
+  readonly hasPrefix: boolean;
   /** Empty where the pattern says nothing of that. */
   prefixOf(pattern: string): string;
 }
 
-export function patternTest({ fn, args: [text, pattern] }: Call): PatternTest | undefined {
+export function patternTest(call: Call): PatternTest | undefined {
+  const { fn, args, hasPrefix = false } = call;
+  const [text, pattern] = args;
   const find = ownEntry(prefixFinders, fn.name);
   if (find === undefined || text === undefined || pattern === undefined) return undefined;
   if (fn.argTypes.some((oid) => oid !== oids.text)) return undefined;
   const prefixOf = (value: string): string =>
     [...find(value).slice(0, 2 * prefixLengthMax)].slice(0, prefixLengthMax).join("");
-  return { text, pattern, prefixOf };
+  return { text, pattern, hasPrefix, prefixOf };
+}
+
+/** Texts that begin with 'ab' lie between 'ab' and 'ac': they are ordered by their code points. Undefined for an empty prefix. */
+export function prefixRange(
+  prefix: string,
+): { readonly start: string; readonly end: string | undefined } | undefined {
+  const [, before = "", last] = /^(.*)(.)$/su.exec(prefix) ?? [];
+  const code = last?.codePointAt(0);
+  if (code === undefined) return undefined;
+  // Surrogates follow the one, and nothing the other.
+  const isLast = code === 0xd7ff || code === 0x10ffff;
+  return { start: prefix, end: isLast ? undefined : before + String.fromCodePoint(code + 1) };
 }
 
 function prefixOfRegularExpression(pattern: string): string {

@@ -43,7 +43,7 @@ export function makeSharedPlan(
     const values = unchecked.hasReadableTypes && unchecked.values(literals, state.scope);
     if (!values) return undefined;
     // A plan for any range may join whole tables. Texts like this one then take another.
-    const { plan } = query.forFewRows(values, state.scope) ?? query;
+    const { plan } = query.keptFor(values, state.scope) ?? query;
     const ranges = openRanges(plan, new RowEstimator(planning));
     const shared = ranges && new SharedPlan({ ...parts, ranges });
     if (shared?.values(literals, state.scope) === undefined) return undefined;

@@ -4,7 +4,7 @@ import { layoutKeeper } from "#base/layout-keeper.ts";
 import { allSteps, type Steps } from "#base/steps.ts";
 import type { TableDescriptor } from "#catalog/descriptor.ts";
 import type { TransactionCatalog } from "#catalog/transaction-catalog.ts";
-import type { Expression } from "#sql/bind/expression.ts";
+import type { Call, Expression } from "#sql/bind/expression.ts";
 import { someExpression } from "#sql/bind/expression-walk.ts";
 import { parametersOf } from "#sql/bind/parameter-values.ts";
 import { mapOwnExpressions } from "#sql/bind/plan-walk.ts";
@@ -41,7 +41,9 @@ import { visitNodes } from "#sql/plan/visit-nodes.ts";
 import type { Row } from "#sql/types/datum.ts";
 import type { EvalContext } from "#sql/types/function.ts";
 import {
+  findPatternCalls,
   variantByIndexes,
+  variantByPrefixes,
   variantBySwitches,
   withConstants,
   type Variant,
@@ -77,7 +79,9 @@ interface Planning extends Source, Pick<PlannedQuery, "plan" | "givesMany" | "re
 /** What it takes to plan a query again, once the values are known that its scans had to guess at. */
 interface Guessed extends Source {
   readonly scans: readonly GuessedScan[];
+  /** As the optimiser has met them, and, if there are any, as the bound plan has them. */
   readonly patterns: readonly PatternTest[];
+  readonly patternCalls: readonly Call[];
   readonly switches: readonly Expression[];
   readonly indexes: readonly OpenIndex[];
 }
@@ -209,12 +213,15 @@ export class PlannedQuery {
       return new PlannedQuery(parts, catalogVersion, statistics, undefined);
     }
     const switches = hasVariants ? findSwitches(query.plan) : [];
+    const patternCalls = hasVariants && patterns.length > 0 ? findPatternCalls(query.plan) : [];
     // Variants are planned when a run begins, and cannot wait for statistics then.
-    if (switches.length + indexes.length > 0)
+    if (switches.length + indexes.length + patternCalls.length > 0)
       for (const table of bound.tables) statistics.of(table);
     const scans = guessedScans(open, plan, new RowEstimator(context));
     const hasGuessed = [scans, patterns, switches, indexes].some(({ length }) => length > 0);
-    const guessed = hasGuessed ? { bound, query, scans, patterns, switches, indexes } : undefined;
+    const guessed = hasGuessed
+      ? { bound, query, scans, patterns, patternCalls, switches, indexes }
+      : undefined;
     return new PlannedQuery(parts, catalogVersion, statistics, guessed);
   }
 
@@ -226,7 +233,7 @@ export class PlannedQuery {
   /**
    * The plan to run with these parameters. A plan for any values has guessed how many rows its indexes find. Where these values
    * find many, or far fewer in another index, or so few that a join need not read a large table, planning once more may save most of the reading. The same holds
-   * where they make a pattern begin with plain characters; that plan is for these values alone. A variant of the query comes before both.
+   * where they give plain first characters to a pattern that comes out of a subquery; that plan is for these values alone. A variant of the query comes before both.
    * A plan that reads few rows is kept for runs of about the same sizes.
    */
   forValues(parameters: Row, session: PlanningSession): Eventual<PlannedQuery> {
@@ -236,11 +243,12 @@ export class PlannedQuery {
 
   *#forValues(parameters: Row, scope: PlanningSession["scope"]): Steps<PlannedQuery> {
     if (this.#guessed === undefined) return this;
-    const { scans, patterns, switches, indexes, bound, query } = this.#guessed;
+    const { scans, patterns, patternCalls, switches, indexes, bound, query } = this.#guessed;
     const context = { statistics: this.#statistics, evalContext: scope.context(), parameters };
     const variant =
       variantBySwitches(query.plan, switches, parameters, context.evalContext) ??
-      variantByIndexes(query.plan, indexes, parameters);
+      variantByIndexes(query.plan, indexes, parameters) ??
+      variantByPrefixes(query.plan, patternCalls, context);
     if (variant !== undefined) {
       const varied = yield* this.#planOf(variant, this.#guessed, scope);
       return yield* varied.#forValues(parameters, scope);
@@ -271,10 +279,12 @@ export class PlannedQuery {
     return yield* PlannedQuery.inSteps(bound, { ...query, plan }, this.catalogVersion, context);
   }
 
-  /** The plan that is kept for runs of few rows, if these values take it. It is made in one go. */
-  forFewRows(parameters: Row, scope: PlanningSession["scope"]): PlannedQuery | undefined {
+  /** The plan that these values take, if it is kept for later runs. It is made in one go. */
+  keptFor(parameters: Row, scope: PlanningSession["scope"]): PlannedQuery | undefined {
     const planned = allSteps(this.#forValues(parameters, scope));
-    return this.#sized?.has(planned) === true ? planned : undefined;
+    const kept = [this, ...(this.#variants?.plans.values() ?? [])];
+    const isKept = kept.some((one) => one === planned || one.#sized?.has(planned) === true);
+    return isKept ? planned : undefined;
   }
 
   get mayFallBack(): boolean {

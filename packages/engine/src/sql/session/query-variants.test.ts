@@ -60,6 +60,28 @@ test.each([
   expect(await planOf("EXECUTE large (3)")).toContain(scan);
 });
 
+test.each(["$1", "lower($1)", "$1 || ''", "$1 ESCAPE '!'"])(
+  "patterns with a plain beginning share a plan, in LIKE %s",
+  async (pattern) => {
+    const { run, planOf } = await open();
+    await run(`INSERT INTO jobs VALUES (31, U&'s\\+10FFFFx', 31); CREATE INDEX by_state ON jobs (state);
+      PREPARE found (text) AS SELECT count(*) FROM jobs WHERE state LIKE ${pattern}`);
+    const countOf = async (value: string) => (await run(`EXECUTE found (${value})`))?.rows[0]?.[0];
+    expect(await planOf("EXECUTE found ('s1%')")).toContain("state >= prefix_start(");
+    expect(await countOf("'s1%'")).toBe("10");
+    const planning = vi.spyOn(PlannedQuery, "inSteps");
+    onTestFinished(() => planning.mockRestore());
+    expect([await countOf("'s2%'"), await countOf("'s_'"), await countOf("'t%'")]).toEqual([
+      "10",
+      "30",
+      "0",
+    ]);
+    expect([await countOf("'%1'"), await countOf("NULL")]).toEqual(["10", "0"]);
+    expect(planning.mock.calls.filter(([{ tables }]) => tables.length > 0).length).toBe(0);
+    expect(await countOf("U&'s\\+10FFFF%'")).toBe("1");
+  },
+);
+
 test("a switch that cannot be computed fails its run, and no later one", async () => {
   const session = await (await SqlClient.inMemory()).connect();
   await runText(session, "CREATE TABLE jobs AS SELECT generate_series(1, 9) AS id");

@@ -1,9 +1,12 @@
-import type { Expression } from "#sql/bind/expression.ts";
-import { withParameterValues } from "#sql/bind/parameter-values.ts";
+import type { Call, Expression } from "#sql/bind/expression.ts";
+import { mapChildren, mapSubquery, someExpression } from "#sql/bind/expression-walk.ts";
+import { parametersOf, withParameterValues } from "#sql/bind/parameter-values.ts";
 import { mapPlanExpressions } from "#sql/bind/plan-walk.ts";
 import type { QueryPlan } from "#sql/bind/query-plan.ts";
+import { knownValue, type KnownRun } from "#sql/optimise/known-values.ts";
 import type { OpenIndex } from "#sql/optimise/open-indexes.ts";
 import { settingOf, withSettings } from "#sql/optimise/parameter-switches.ts";
+import { patternTest, prefixRange } from "#sql/optimise/text-prefixes.ts";
 import type { Datum, Row } from "#sql/types/datum.ts";
 import type { EvalContext } from "#sql/types/function.ts";
 
@@ -42,6 +45,55 @@ export function variantByIndexes(
   const names = numbers.map((number) => nameOf(values[number - 1] ?? null));
   const name = names.includes(undefined) ? undefined : `values ${numbers.join()} ${names.join()}`;
   return { name, plan: () => withConstants(plan, values, numbers) };
+}
+
+/** The tests of a bound plan against patterns that only parameters decide. */
+export function findPatternCalls(plan: QueryPlan): readonly Call[] {
+  const calls: Call[] = [];
+  mapPatternCalls(plan, (call) => (calls.push(call), call));
+  return calls;
+}
+
+/** Undefined if the values give none of these patterns a plain beginning. */
+export function variantByPrefixes(
+  plan: QueryPlan,
+  calls: readonly Call[],
+  run: KnownRun,
+): Variant | undefined {
+  const settings = calls.map((call) => {
+    const test = patternTest(call);
+    const value = test && knownValue(test.pattern, run);
+    return typeof value === "string" && prefixRange(test?.prefixOf(value) ?? "")?.end !== undefined;
+  });
+  if (!settings.includes(true)) return undefined;
+  const marked = (): QueryPlan => {
+    let next = 0;
+    return mapPatternCalls(plan, (call) =>
+      settings[next++] === true ? { ...call, hasPrefix: true } : call,
+    );
+  };
+  return { name: `prefixes ${settings.join()}`, plan: marked };
+}
+
+/** Comes to the same calls in the same order, whatever becomes of them. */
+function mapPatternCalls(plan: QueryPlan, change: (call: Call) => Call): QueryPlan {
+  const visit = (one: Expression): Expression => {
+    if (one.kind === "subquery") return mapSubquery(one, visit, visit);
+    const mapped = mapChildren(one, visit);
+    if (mapped.kind !== "call") return mapped;
+    const test = patternTest(mapped);
+    return test?.hasPrefix === false && isOfParameters(test.pattern) ? change(mapped) : mapped;
+  };
+  return mapPlanExpressions(plan, 0, visit);
+}
+
+/** So it has the same value while the query runs as when its plan is chosen. */
+function isOfParameters(expression: Expression): boolean {
+  const mayChange = (one: Expression): boolean =>
+    one.kind === "call"
+      ? one.fn.volatility !== "immutable"
+      : one.kind !== "parameter" && one.kind !== "constant";
+  return !someExpression(expression, mayChange) && parametersOf([expression]).length > 0;
 }
 
 /** The plan with constants in the place of the parameters that have these numbers. */
