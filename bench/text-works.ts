@@ -16,6 +16,11 @@ const texts: Readonly<Record<string, (id: number) => string>> = {
   "a count of a subquery": (id) =>
     `SELECT count(*) FROM (SELECT * FROM posts WHERE author_id = ${id}) AS anon`,
   EXISTS: (id) => `SELECT EXISTS (SELECT 1 FROM posts WHERE author_id = ${id} AND score > 50)`,
+  "a setting for the transaction": (id) => `SELECT set_config('app.tenant', '${id}', true)`,
+  "children by a pattern": (id) =>
+    `SELECT * FROM posts WHERE author_id = ${id} AND upper(title) LIKE upper('%${id}%')`,
+  "rows in the order of a list": (id) =>
+    `SELECT * FROM posts WHERE id IN (${id}, ${id + 7}) ORDER BY CASE id WHEN ${id + 7} THEN 0 ELSE 1 END`,
 };
 
 /** In the order of the figures of `textsMs`. */

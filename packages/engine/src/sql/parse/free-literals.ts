@@ -1,62 +1,85 @@
-import type { A_Const, A_Expr, InsertStmt, Node, ResTarget, SelectStmt } from "./ast.ts";
+import type { A_Const, Node } from "./ast.ts";
 import type { ParsedStatement } from "./parser.ts";
+import { plainValues } from "./plain-values.ts";
 import type { TextLiterals } from "./text-literals.ts";
 
-/** A constant that may have any value: the statement means the same but for it. */
+/** A constant in whose place a parameter may stand. */
 export interface FreeLiteral {
   /** Among the constants of the text. */
   readonly at: number;
   /** The grammar made one constant of it and the minus before it. */
   readonly isNegated: boolean;
+  /** As in the tree. */
+  readonly location: number;
 }
 
-/** A statement with parameters in place of its free constants, $1 for the first in `free`. */
+/** A statement with parameters in place of some free constants, $1 for the first in `free`. */
 export interface FreedStatement {
   readonly node: Node;
   readonly free: readonly FreeLiteral[];
+}
+
+/** The places of the free constants among those of the text. They depend on the text's shape alone. */
+export interface FreePlaces {
+  /** See `plainValues`. */
+  readonly values: readonly number[];
+  /** All others, such as the arguments of functions. Some say how a thing is done, as in `date_trunc('day', at)`. */
+  readonly operands: readonly number[];
 }
 
 const statementKinds = ["SelectStmt", "InsertStmt", "UpdateStmt", "DeleteStmt"];
 /** Of objects and arrays in a tree. Each operator is asked whether any below it reads a column. */
 const depthMax = 200;
 
-const comparisons: ReadonlySet<string> = new Set("= <> != < <= > >= @> <@ &&".split(" "));
-const accessors: ReadonlySet<string> = new Set(["->", "->>", "#>", "#>>"]);
-/** The kinds of operators that have a list, an array or another value on their right. */
-const comparingKinds: ReadonlySet<A_Expr["kind"]> = new Set([
-  "AEXPR_IN",
-  "AEXPR_BETWEEN",
-  "AEXPR_NOT_BETWEEN",
-  "AEXPR_OP_ANY",
-  "AEXPR_OP_ALL",
-  "AEXPR_DISTINCT",
-  "AEXPR_NOT_DISTINCT",
-] as const);
-/** ORMs put these around both sides to ignore the case. */
-const caseFunctions: ReadonlySet<string> = new Set(["lower", "upper"]);
-const computations: ReadonlySet<string> = new Set(["+", "-", "*", "/", "%", "||"]);
+/** The constants in these parts of a tree belong to a type, choose an index, or tell the planner how many rows there are. */
+const fixedParts: ReadonlySet<string> = new Set([
+  "typeName",
+  "coldeflist",
+  "infer",
+  "limitCount",
+  "limitOffset",
+  "startOffset",
+  "endOffset",
+  "cycle_clause",
+  "RangeTableSample",
+]);
 
-/**
- * Finds the constants of a statement that are nothing but values:
- *
- * - what INSERT … VALUES gives to a column, or UPDATE sets one to;
- * - what a condition of WHERE or ON compares with a column, or with something computed from one;
- * - what is computed with a column in these places.
- *
- * There nothing can be concluded from the value before a row is read, in subqueries and WITH queries no more than outside. All others
- * (LIMIT 1, ORDER BY 1, numeric(10, 2), most arguments of functions …) stay as they are. The answer depends on the text's shape alone.
- * `only` has the places of the constants that are to become parameters, if not all are.
- */
+/** Where a constant by itself is the number of a column, also within the parentheses of a list. */
+const placeLists: ReadonlySet<string> = new Set(["sortClause", "groupClause", "distinctClause"]);
+
+export function freePlaces({ node }: ParsedStatement, literals: TextLiterals): FreePlaces {
+  if (!statementKinds.some((kind) => kind in node) || !isShallow(node, depthMax)) {
+    return { values: [], operands: [] };
+  }
+  const plain = plainValues(node);
+  const find = literalFinder(literals);
+  const [values, operands] = [new Set<number>(), new Set<number>()];
+  mapFree(node, (constant) => {
+    const literal = find(constant);
+    if (literal !== undefined) (plain.has(constant) ? values : operands).add(literal.at);
+    return undefined;
+  });
+  return { values: [...values], operands: [...operands] };
+}
+
+/** `places` are some of `freePlaces`. */
 export function freeLiterals(
   { node }: ParsedStatement,
   literals: TextLiterals,
-  only?: ReadonlySet<number>,
+  places: ReadonlySet<number>,
 ): FreedStatement {
-  if (!statementKinds.some((kind) => kind in node) || !isShallow(node, depthMax)) {
-    return { node, free: [] };
-  }
-  const taker = new LiteralTaker(literals, only);
-  return { node: taker.within(node), free: taker.free };
+  const find = literalFinder(literals);
+  const free: FreeLiteral[] = [];
+  // The tree of SET (a, b) = (1, 2) has the row once for each column.
+  const numbers = new Map<number, number>();
+  const freed = mapFree(node, (constant) => {
+    const literal = find(constant);
+    if (literal === undefined || !places.has(literal.at)) return undefined;
+    const number = numbers.get(literal.at) ?? free.push(literal);
+    numbers.set(literal.at, number);
+    return { ParamRef: { number, location: literal.location } };
+  });
+  return { node: freed, free };
 }
 
 function isShallow(part: unknown, depth: number): boolean {
@@ -64,197 +87,60 @@ function isShallow(part: unknown, depth: number): boolean {
   return depth > 0 && Object.values(part).every((inner) => isShallow(inner, depth - 1));
 }
 
-class LiteralTaker {
-  readonly free: FreeLiteral[] = [];
-  readonly #literals: TextLiterals;
-  readonly #only: ReadonlySet<number> | undefined;
-  /** By the byte where they begin, as the tree counts. */
-  readonly #atByte = new Map<number, number>();
-
-  constructor(literals: TextLiterals, only: ReadonlySet<number> | undefined) {
-    this.#only = only;
-    this.#literals = literals;
-    const { text, starts } = literals;
-    let unit = 0;
-    let byte = 0;
-    for (const [at, start] of starts.entries()) {
-      byte += Buffer.byteLength(text.slice(unit, start));
-      unit = start;
-      this.#atByte.set(byte, at);
-    }
-  }
-
-  /** A copy of any part of a tree, with parameters in all statements and joins that it has. */
-  within<Part>(part: Part): Part {
-    if (Array.isArray(part)) return part.map((item: unknown) => this.within(item)) as Part;
+/** A copy of the tree, in which `replace` has had its say on each free constant. */
+function mapFree(statement: Node, replace: (constant: A_Const) => Node | undefined): Node {
+  const within = (part: unknown, mayBePlace: boolean): unknown => {
+    if (Array.isArray(part)) return part.map((item: unknown) => within(item, mayBePlace));
     if (typeof part !== "object" || part === null) return part;
-    const entries = Object.entries(part).map(([name, inner]) => [name, this.within(inner)]);
-    return this.#ofNode(Object.fromEntries(entries) as Node) as Part;
-  }
-
-  #ofNode(node: Node): Node {
-    if ("SelectStmt" in node) return { SelectStmt: this.#query(node.SelectStmt) };
-    if ("DeleteStmt" in node) return { DeleteStmt: this.#withWhere(node.DeleteStmt) };
-    if ("UpdateStmt" in node) return { UpdateStmt: this.#change(node.UpdateStmt) };
-    if ("InsertStmt" in node) return { InsertStmt: this.#insert(node.InsertStmt) };
-    if (!("JoinExpr" in node) || node.JoinExpr.quals === undefined) return node;
-    return { JoinExpr: { ...node.JoinExpr, quals: this.#condition(node.JoinExpr.quals) } };
-  }
-
-  /** The sides of a set operation have no tag of their own. */
-  #query(query: SelectStmt): SelectStmt {
-    const { larg, rarg } = query;
-    if (larg === undefined || rarg === undefined) return this.#withWhere(query);
-    return { ...query, larg: this.#query(larg), rarg: this.#query(rarg) };
-  }
-
-  #insert(insert: InsertStmt): InsertStmt {
-    const { selectStmt, onConflictClause } = insert;
-    const freed = { ...insert };
-    if (selectStmt !== undefined && "SelectStmt" in selectStmt) {
-      freed.selectStmt = { SelectStmt: this.#rows(selectStmt.SelectStmt) };
-    }
-    if (onConflictClause !== undefined) freed.onConflictClause = this.#change(onConflictClause);
-    return freed;
-  }
-
-  #change<Change extends { targetList?: Node[]; whereClause?: Node }>(change: Change): Change {
-    const targetList = change.targetList?.map((target) => this.#assignment(target));
-    return this.#withWhere(targetList === undefined ? change : { ...change, targetList });
-  }
-
-  #withWhere<Statement extends { whereClause?: Node }>(statement: Statement): Statement {
-    const { whereClause } = statement;
-    if (whereClause === undefined) return statement;
-    return { ...statement, whereClause: this.#condition(whereClause) };
-  }
-
-  #rows(values: SelectStmt): SelectStmt {
-    const { valuesLists } = values;
-    if (valuesLists === undefined) return values;
-    const lists = valuesLists.map((row): Node => {
-      if (!("List" in row)) return row;
-      return { List: { items: (row.List.items ?? []).map((item) => this.#value(item)) } };
-    });
-    return { ...values, valuesLists: lists };
-  }
-
-  #assignment(target: Node): Node {
-    if (!("ResTarget" in target)) return target;
-    const { val, indirection } = target.ResTarget;
-    if (val === undefined || indirection !== undefined) return target;
-    const assigned: ResTarget = { ...target.ResTarget, val: this.#value(val) };
-    return { ResTarget: assigned };
-  }
-
-  #condition(node: Node): Node {
-    if ("BoolExpr" in node) {
-      const args = (node.BoolExpr.args ?? []).map((arg) => this.#condition(arg));
-      return { BoolExpr: { ...node.BoolExpr, args } };
-    }
-    return this.#listBeside(node) ?? this.#besideColumn(node, comparisons);
-  }
-
-  /** `column IN (1, 2)`, `column = ANY (…)` and their like; undefined if the node is something else. */
-  #listBeside(node: Node): Node | undefined {
-    if (!("A_Expr" in node)) return undefined;
-    const { kind, lexpr, rexpr } = node.A_Expr;
-    if (!comparingKinds.has(kind) || lexpr === undefined || rexpr === undefined) return undefined;
-    if (!readsColumn(lexpr)) return undefined;
-    return { A_Expr: { ...node.A_Expr, rexpr: this.#value(rexpr) } };
-  }
-
-  /** A constant, several of them, or something computed from a column. */
-  #value(node: Node): Node {
-    return this.#constant(node) ?? this.#several(node) ?? this.#besideColumn(node, computations);
-  }
-
-  #several(node: Node): Node | undefined {
-    const values = (items: readonly Node[] = []) => items.map((item) => this.#value(item));
-    if ("List" in node) return { List: { items: values(node.List.items) } };
-    if ("RowExpr" in node) return { RowExpr: { ...node.RowExpr, args: values(node.RowExpr.args) } };
-    if ("A_ArrayExpr" in node) {
-      return { A_ArrayExpr: { ...node.A_ArrayExpr, elements: values(node.A_ArrayExpr.elements) } };
-    }
-    if (
-      "TypeCast" in node &&
-      node.TypeCast.arg !== undefined &&
-      "A_ArrayExpr" in node.TypeCast.arg
-    ) {
-      return { TypeCast: { ...node.TypeCast, arg: this.#value(node.TypeCast.arg) } };
-    }
-    if (!("FuncCall" in node) || !caseFunctions.has(onlyName(node.FuncCall.funcname)))
-      return undefined;
-    return { FuncCall: { ...node.FuncCall, args: values(node.FuncCall.args) } };
-  }
-
-  /** Frees the constants of an operator whose other side has a column. */
-  #besideColumn(node: Node, operators: ReadonlySet<string>): Node {
-    const sides = operatorSides(node, operators);
-    if (sides === undefined || !("A_Expr" in node)) return node;
-    const { left, right } = sides;
-    const lexpr = readsColumn(right) ? this.#value(left) : this.#besideColumn(left, computations);
-    const rexpr = readsColumn(left) ? this.#value(right) : this.#besideColumn(right, computations);
-    return { A_Expr: { ...node.A_Expr, lexpr, rexpr } };
-  }
-
-  /** The parameter for a constant, or for one with a cast; undefined if the node is something else. */
-  #constant(node: Node): Node | undefined {
-    if ("TypeCast" in node) {
-      const { arg, typeName } = node.TypeCast;
-      if (arg === undefined || !("A_Const" in arg) || typeName?.typmods !== undefined) {
-        return undefined;
-      }
-      const taken = this.#take(arg.A_Const);
-      return taken && { TypeCast: { ...node.TypeCast, arg: taken } };
-    }
-    return "A_Const" in node ? this.#take(node.A_Const) : undefined;
-  }
-
-  #take({ location = 0 }: A_Const): Node | undefined {
-    const own = this.#atByte.get(location);
-    const at = own ?? this.#negatedAt(location);
-    if (at === undefined || this.#only?.has(at) === false) return undefined;
-    this.free.push({ at, isNegated: own === undefined });
-    return { ParamRef: { number: this.free.length, location } };
-  }
-
-  /** The number behind the minus at this byte. */
-  #negatedAt(location: number): number | undefined {
-    const { text, starts } = this.#literals;
-    for (const [byte, at] of this.#atByte) {
-      if (byte <= location) continue;
-      // Only ASCII in between, so bytes are units.
-      const start = starts[at] ?? 0;
-      return /^-\s*$/.test(text.slice(start - (byte - location), start)) ? at : undefined;
-    }
-    return undefined;
-  }
+    const node = part as Node;
+    if ("A_Const" in node) return mayBePlace ? node : (replace(node.A_Const) ?? node);
+    if (hasFixedArguments(node)) return node;
+    const hasPlaces = mayBePlace && !isComputed(node);
+    return Object.fromEntries(
+      Object.entries(part).map(([name, inner]) => [
+        name,
+        fixedParts.has(name) ? inner : within(inner, hasPlaces || placeLists.has(name)),
+      ]),
+    );
+  };
+  return within(statement, false) as Node;
 }
 
-function operatorSides(
-  node: Node,
-  operators: ReadonlySet<string>,
-): { readonly left: Node; readonly right: Node } | undefined {
-  if (!("A_Expr" in node)) return undefined;
-  const { kind = "AEXPR_OP", name, lexpr, rexpr } = node.A_Expr;
-  if (kind !== "AEXPR_OP" || lexpr === undefined || rexpr === undefined) return undefined;
-  return operators.has(onlyName(name)) ? { left: lexpr, right: rexpr } : undefined;
+/** The binder fits a constant to a modifier itself, and the planner counts the rows of a series. */
+function hasFixedArguments(node: Node): boolean {
+  if ("TypeCast" in node) {
+    const { arg, typeName } = node.TypeCast;
+    return typeName?.typmods !== undefined && arg !== undefined && "A_Const" in arg;
+  }
+  const name = "FuncCall" in node ? node.FuncCall.funcname?.at(-1) : undefined;
+  return name !== undefined && "String" in name && name.String.sval === "generate_series";
 }
 
-/** Empty for a name with a schema. */
-function onlyName([name, ...more]: readonly Node[] = []): string {
-  return name !== undefined && "String" in name && more.length === 0
-    ? (name.String.sval ?? "")
-    : "";
+const computedKinds = "A_Expr FuncCall CaseExpr CoalesceExpr MinMaxExpr SubLink TypeCast".split(
+  " ",
+);
+
+function isComputed(node: Node): boolean {
+  return computedKinds.some((kind) => kind in node);
 }
 
-/** Whether it is a column or computed from one: no value of a constant beside it makes it one itself. */
-function readsColumn(node: Node): boolean {
-  if ("ColumnRef" in node) return true;
-  if ("TypeCast" in node) return node.TypeCast.arg !== undefined && readsColumn(node.TypeCast.arg);
-  if ("FuncCall" in node) return node.FuncCall.args?.some(readsColumn) === true;
-  if ("RowExpr" in node) return node.RowExpr.args?.every(readsColumn) === true;
-  const sides = operatorSides(node, computations) ?? operatorSides(node, accessors);
-  return sides !== undefined && (readsColumn(sides.left) || readsColumn(sides.right));
+/** The function gives undefined for a constant that the grammar has made up, or has made of more than a minus and a number. */
+function literalFinder({
+  text,
+  starts,
+}: TextLiterals): (constant: A_Const) => FreeLiteral | undefined {
+  const byLocation = new Map<number, FreeLiteral>();
+  let unit = 0;
+  // The tree counts bytes.
+  let byte = 0;
+  for (const [at, start] of starts.entries()) {
+    const before = text.slice(unit, start);
+    byte += Buffer.byteLength(before);
+    unit = start;
+    byLocation.set(byte, { at, isNegated: false, location: byte });
+    const signed = before.replace(/(?<![\t-\r ])[\t-\r ]+$/, "");
+    const location = byte - (before.length - signed.length) - 1;
+    if (signed.endsWith("-")) byLocation.set(location, { at, isNegated: true, location });
+  }
+  return ({ location = -1 }) => byLocation.get(location);
 }

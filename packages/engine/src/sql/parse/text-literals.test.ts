@@ -15,6 +15,7 @@ test.for([
   ["SELECT 0000000000005, 1.5, 2., 1e-5", "SELECT ?i, ?n, ?n, ?n"],
   ["SELECT 'it''s', 'a\\', \"x 'y' 5\"", "SELECT ?s, ?s, \"x 'y' 5\""],
   ["SELECT 1, -- 2 'x\n'ä' /* 3 /* ' */ 4 */", "SELECT ?i, -- 2 'x\n?s /* 3 /* ' */ 4 */"],
+  ["SELECT E'a\\\\', e'it''s'", "SELECT ?s, ?s"],
   ["SELECT a-5, a - -5", "SELECT a-?i, a - -?i"],
 ] as const)("the shape of %s", ([text, shape]) => {
   expect(shapeOf(text)).toBe(shape);
@@ -23,6 +24,9 @@ test.for([
 test.for([
   "SELECT a FROM t",
   "SELECT E'a\\'b'",
+  "SELECT E'a\\n'",
+  "SELECT E'a\\\\\\''",
+  "SELECT type'a'",
   "SELECT U&'\\0061'",
   "SELECT B'101'",
   "SELECT $$a$$",
@@ -51,6 +55,7 @@ const pieces = [
   "12.",
   "'a'",
   "E'",
+  "\\",
   '"b"',
   "ä",
   "$a$",

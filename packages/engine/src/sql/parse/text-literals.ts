@@ -1,4 +1,4 @@
-import { isDigit, isNamePart, literalAt } from "./literals.ts";
+import { isDigit, isEscapePrefix, isNamePart, literalAt } from "./literals.ts";
 
 /** The constants of a text, and the text without them. */
 export interface TextLiterals {
@@ -8,7 +8,7 @@ export interface TextLiterals {
    * are the same tokens to the grammar but for the values of the constants.
    */
   readonly shape: string;
-  /** Where each constant begins and ends, in UTF-16 units; of strings with their quotes. */
+  /** Where each constant begins and ends, in UTF-16 units; of strings with their quotes, and their E. */
   readonly starts: readonly number[];
   readonly ends: readonly number[];
 }
@@ -31,8 +31,8 @@ const int8Max = 2n ** 63n - 1n;
 
 /**
  * Finds a text's constants without parsing it. Undefined if it has none, or any that only the grammar can read:
- * strings with a prefix (E'…', U&'…', B'…') or on several lines, dollar quotes, parameters, numbers in other notations,
- * and the two whose type depends on the sign before them.
+ * U&'…', B'…', E'…' with other escapes than that of a backslash, strings on several lines, dollar quotes, parameters, numbers in
+ * other notations, and the two whose type depends on the sign before them.
  */
 export function findLiterals(text: string): TextLiterals | undefined {
   // The marks begin with a zero.
@@ -53,9 +53,12 @@ export function findLiterals(text: string): TextLiterals | undefined {
     let mark: string | undefined;
     if (char === quote) {
       const before = text.charCodeAt(at - 1);
-      if (isNamePart(before) || before === ampersand) return undefined;
+      const hasEscapes = isEscapePrefix(text, at);
+      if (!hasEscapes && (isNamePart(before) || before === ampersand)) return undefined;
       if (copied > 0 && isJoined(text, copied, at)) return undefined;
       end = stringEnd(text, at);
+      if (hasEscapes && text.slice(at, end).replaceAll("\\\\", "").includes("\\")) return undefined;
+      if (hasEscapes) at--;
       mark = "\0s";
     } else if (isDigit(char)) {
       const before = text.charCodeAt(at - 1);
@@ -79,6 +82,12 @@ export function findLiterals(text: string): TextLiterals | undefined {
   }
   if (starts.length === 0) return undefined;
   return { text, shape: shape + text.slice(copied), starts, ends };
+}
+
+/** The value of a string that `findLiterals` has found. */
+export function stringOf(written: string): string {
+  if (written.charCodeAt(0) === quote) return written.slice(1, -1).replaceAll("''", "'");
+  return stringOf(written.slice(1)).replaceAll("\\\\", "\\");
 }
 
 /** 'a' and 'b' on two lines are one string. Comments may stand between them. */

@@ -52,9 +52,9 @@ export function isSamePlan(one: unknown, other: unknown): boolean {
     const prototype: unknown = Object.getPrototypeOf(left);
     if (prototype !== Object.getPrototypeOf(right)) return false;
     if (prototype !== Object.prototype && !Array.isArray(left)) return false;
-    const names = definedNames(left);
+    const names = comparedNames(left);
     return (
-      names.length === definedNames(right).length &&
+      names.length === comparedNames(right).length &&
       names.every((name) => isSame(left[name], right[name]))
     );
   };
@@ -69,6 +69,10 @@ function isConstant(value: object): value is Constant {
   return "kind" in value && value.kind === "constant" && "result" in value;
 }
 
-function definedNames(value: Readonly<Record<string, unknown>>): readonly string[] {
-  return Object.keys(value).filter((name) => value[name] !== undefined);
+/** The name of a computed slot is the text of its expression, for EXPLAIN. */
+function comparedNames(value: Readonly<Record<string, unknown>>): readonly string[] {
+  const isSlot = value["kind"] === "column" || value["kind"] === "outer";
+  return Object.keys(value).filter(
+    (name) => value[name] !== undefined && !(isSlot && name === "name"),
+  );
 }

@@ -173,6 +173,56 @@ test.for([
   for (const text of [...texts, ...texts]) await compare(text);
 });
 
+/** Enough texts for the operands of their shape to become parameters. */
+const strays = (text: string): string[] =>
+  Array.from({ length: 10 }, (_, at) => text.replaceAll("?", String(at + 1)));
+
+test.for([
+  ["a place in ORDER BY", "SELECT 1 + ?, 1 FROM t ORDER BY 1", "SELECT 1 + 1, 1 FROM t ORDER BY 7"],
+  [
+    "a call that fails where no row is found",
+    "SELECT 1 / coalesce(?, 1) FROM t WHERE id = 9",
+    "SELECT 1 / coalesce(0, 1) FROM t WHERE id = 9",
+  ],
+  [
+    "a row of VALUES that nobody reads",
+    "SELECT * FROM t, LATERAL (VALUES (a), (1 / ?)) v WHERE id = 9",
+    "SELECT * FROM t, LATERAL (VALUES (a), (1 / 0)) v WHERE id = 9",
+  ],
+  [
+    "a condition that spares another",
+    "SELECT id FROM t WHERE a / (id - 1 + ?) > 0 AND ? > 0",
+    "SELECT id FROM t WHERE a / (id - 1 + 0) > 0 AND 0 > 0",
+  ],
+  [
+    "a function of rows that is also a key",
+    "SELECT unnest('{1,?}'::int[]) FROM t WHERE id = 1 GROUP BY unnest('{1,0}'::int[])",
+    "SELECT unnest('{1,0}'::int[]) FROM t WHERE id = 1 GROUP BY unnest('{1,0}'::int[])",
+  ],
+  [
+    "an expression that is also in a grouping set",
+    "SELECT a + ? FROM t WHERE id = 1 GROUP BY a, ROLLUP (a + 0)",
+    "SELECT a + 0 FROM t WHERE id = 1 GROUP BY a, ROLLUP (a + 0)",
+  ],
+  [
+    "a volatile call that is also a key",
+    "SELECT nextval('numbers') + ? FROM t ORDER BY nextval('numbers') + 0",
+    "SELECT nextval('numbers') + 0 FROM t ORDER BY nextval('numbers') + 0",
+  ],
+  [
+    "an interval for a column of days",
+    "UPDATE t SET days = '? days' WHERE id = 1 RETURNING days",
+    "UPDATE t SET days = '3' WHERE id = 1 RETURNING days",
+  ],
+] as const)("%s has its own meaning after many others", async ([, usual, odd]) => {
+  const { compare } = await openPair([
+    ...aRow,
+    "ALTER TABLE t ADD days interval day",
+    "CREATE SEQUENCE numbers",
+  ]);
+  for (const text of [...strays(usual), odd]) await compare(text);
+});
+
 test("a shape has a plan from the third text on", async () => {
   const { plans, compare } = await openPair(aRow);
   const shared: number[] = [];
@@ -230,7 +280,57 @@ test("what ORMs send with constants shares its plan", async () => {
   }
 });
 
-test("so do a join and a recursion that find few rows of large tables", async () => {
+test("so do texts that differ in arguments, patterns and other operands", async () => {
+  const { plans, compare } = await openPair([
+    ...manyRows,
+    "CREATE TABLE visits (note text, host inet, took interval, during int4range, doc jsonb)",
+  ]);
+  for (const text of [
+    "SELECT set_config('app.tenant', 't?', true)",
+    "SELECT pg_try_advisory_xact_lock(?)",
+    "SELECT * FROM users WHERE name LIKE 'u?%' ORDER BY name LIMIT 5",
+    "SELECT * FROM users WHERE upper(name) LIKE upper('u?%') ORDER BY id",
+    "SELECT id, total > ? AS large FROM orders WHERE user_id = 7 ORDER BY abs(total - ?), id",
+    "SELECT count(*) FILTER (WHERE total > ?) FROM orders WHERE user_id = ? HAVING count(*) > ?",
+    "SELECT * FROM users WHERE ('u?' IS NULL OR name = 'u?')",
+    "SELECT jsonb_build_object('name', 'u?')",
+    "UPDATE orders SET total = CASE WHEN id = ? THEN 1? ELSE 2? END WHERE id IN (?, 99)",
+    "UPDATE orders SET total = v.total FROM (VALUES (?, 1?), (99, 2?)) v (id, total) WHERE orders.id = v.id",
+    "UPDATE orders SET (total, state) = (?, 'paid') WHERE id = ?",
+    "INSERT INTO visits (note) SELECT 'n?' WHERE EXISTS (SELECT FROM users WHERE id = ?)",
+    `INSERT INTO visits VALUES (E'a\\\\?', '10.0.0.?', '? days', '[0,?]', E'"\\\\n?"') RETURNING *`,
+  ]) {
+    for (const stray of strays(text)) await compare(stray);
+    const before = plans.shared;
+    await compare(text.replaceAll("?", "42"));
+    expect(plans.shared - before, text).toBe(1);
+  }
+});
+
+test("operands that cannot be parameters keep a plan for each of their values", async () => {
+  const { plans, compare } = await openPair(aRow);
+  const compareAll = async (id: number): Promise<void> => {
+    for (const field of ["year", "quarter", "month", "week", "day", "hour"]) {
+      const grain = `date_trunc('${field}', at)`;
+      await compare(`SELECT ${grain} FROM t WHERE id = ${id} GROUP BY ${grain}`);
+    }
+  };
+  for (const id of [1, 2, 3]) await compareAll(id);
+  const before = plans.shared;
+  await compareAll(4);
+  expect(plans.shared - before).toBe(6);
+});
+
+test("a text that computes long values of its constants is planned by itself", async () => {
+  const { plans, compare } = await openPair(aRow);
+  const text = "SELECT md5(repeat('x', ?))";
+  for (const stray of strays(text)) await compare(stray);
+  const before = plans.shared;
+  for (const length of ["1000", "100000"]) await compare(text.replace("?", length));
+  expect(plans.shared - before).toBe(1);
+});
+
+test("a join and a recursion that find few rows of large tables share their plans", async () => {
   const { plans, compare } = await openPair([
     "CREATE TABLE parts (id int PRIMARY KEY, parent int, name text)",
     "INSERT INTO parts SELECT g, nullif(g / 2, 0), 'p' || g FROM generate_series(1, 2500) g",

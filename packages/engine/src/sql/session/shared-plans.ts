@@ -1,4 +1,4 @@
-import { freeLiterals } from "#sql/parse/free-literals.ts";
+import { freePlaces, type FreePlaces } from "#sql/parse/free-literals.ts";
 import { isLongText, parseStatements, type ParsedStatement } from "#sql/parse/parser.ts";
 import { findLiterals, type TextLiterals } from "#sql/parse/text-literals.ts";
 import type { Row } from "#sql/types/datum.ts";
@@ -13,21 +13,31 @@ const plansMax = 1_024;
 /** Of the texts of all shapes, and of those of all plans. A plan takes up to two hundred times the memory of its text. */
 const textsLengthMax = 512 * 1024;
 
-/** When further constants of a shape have turned out to vary so often, all that can are taken for parameters. */
+/** When further values of a shape have turned out to vary so often, all are taken for parameters. */
 const wideningsMax = 3;
 
-/** Constants are named by their places among those of the text. */
-interface Shape {
+/** Operands become parameters when so many texts with other ones than the first have found no plan. Few different ones get a plan each. */
+const straysMin = 8;
+
+/** Which constants of a shape are parameters. They are named by their places among those of the text. */
+interface Template {
   readonly number: number;
+  readonly varying: ReadonlySet<number>;
+  /** All others: a plan is for one value of each. They may be of use to the optimiser, as for a partial index. */
+  readonly fixed: readonly number[];
+}
+
+interface Shape {
   /** The first text of the shape. */
   readonly sample: TextLiterals;
-  /** The constants that could be parameters; none: the shape has no shared plan. */
-  readonly free: readonly number[];
-  /** Those of them that texts have differed in. The others may be of use to the optimiser, as for a partial index. */
-  readonly varying: ReadonlySet<number>;
-  /** All that are no parameters: a plan is for one value of each. */
-  readonly fixed: readonly number[];
-  readonly widenings: number;
+  readonly free: FreePlaces;
+  /** Has the values that texts have differed in. Undefined if the shape has no values. */
+  narrow: Template | undefined;
+  /** Has such operands as well. Fewer of these plans turn out to do the same, so the narrow ones stay in use. */
+  wide: Template | undefined;
+  widenings: number;
+  readonly varyingOperands: Set<number>;
+  strays: number;
 }
 
 interface KnownPlan {
@@ -70,7 +80,7 @@ export class SharedPlans {
     textsLengthMax,
     (_key, known) => known.textLength,
   );
-  #lastShape = 0;
+  #lastTemplate = 0;
 
   /** Undefined if the text cannot share a plan. Without `shared` there is none yet, or a constant needs the binder. */
   find(state: SessionState, text: string): FoundText {
@@ -79,65 +89,89 @@ export class SharedPlans {
     if (literals === undefined) return undefined;
     const shape = this.#shapes.get(literals.shape);
     if (shape === undefined) return { literals, shared: undefined };
-    if (shape.free.length === 0) return undefined;
-    const known = this.#plans.get(keyOf(state, shape, literals));
-    const plan = known?.plan;
-    if (plan === undefined || !isCurrent(known, state.scope.snapshot.version)) {
-      return { literals, shared: undefined };
-    }
-    const values = plan.values(literals, state.scope);
-    return { literals, shared: values && { literals, plan, values } };
+    const { free, narrow, wide } = shape;
+    if (narrow === undefined && free.operands.length === 0) return undefined;
+    const shared = this.#shared(state, wide, literals) ?? this.#shared(state, narrow, literals);
+    return { literals, shared };
   }
 
   /** Call it when the statement was planned by itself, under the transaction's catalog. */
   learn(state: SessionState, parsed: ParsedStatement, literals: TextLiterals): void {
-    const before = this.#shapes.get(literals.shape);
-    const shape = before
-      ? this.#widened(before, literals)
-      : this.#newShape(alone(parsed, literals), literals);
+    const shape = this.#shapes.get(literals.shape) ?? this.#newShape(parsed, literals);
+    const lastBefore = this.#lastTemplate;
+    this.#widen(shape, literals);
     const { version: catalogVersion } = state.scope.snapshot;
-    if (shape.free.length === 0 || catalogVersion === undefined) return;
-    const key = keyOf(state, shape, literals);
-    const known = this.#plans.get(key);
+    if (catalogVersion === undefined) return;
     const textLength = literals.text.length;
-    const current = isCurrent(known, catalogVersion) ? known : undefined;
-    const tries = current?.tries ?? 0;
-    const isWider = before !== undefined && shape !== before;
-    if (current === undefined && !isWider) {
-      this.#plans.set(key, { catalogVersion, plan: undefined, tries, textLength });
-    } else if (current?.plan === undefined && isWorthTrying(tries)) {
-      const plan = makeSharedPlan(state, alone(parsed, literals), literals, shape.varying);
-      this.#plans.set(key, { catalogVersion, plan, tries: tries + 1, textLength });
-    } else if (current !== undefined) current.tries++;
+    for (const template of [shape.wide, shape.narrow]) {
+      if (template === undefined) continue;
+      const key = keyOf(state, template, literals);
+      const known = this.#plans.get(key);
+      const current = isCurrent(known, catalogVersion) ? known : undefined;
+      const tries = current?.tries ?? 0;
+      if (current === undefined && template.number <= lastBefore) {
+        this.#plans.set(key, { catalogVersion, plan: undefined, tries, textLength });
+      } else if (current?.plan === undefined && isWorthTrying(tries)) {
+        const plan = makeSharedPlan(state, alone(parsed, literals), literals, template.varying);
+        this.#plans.set(key, { catalogVersion, plan, tries: tries + 1, textLength });
+        if (plan !== undefined) return;
+      } else if (current !== undefined) current.tries++;
+    }
   }
 
   clear(): void {
     this.#plans.clear();
   }
 
-  #newShape(parsed: ParsedStatement, literals: TextLiterals): Shape {
+  #shared(
+    state: SessionState,
+    template: Template | undefined,
+    literals: TextLiterals,
+  ): SharedStatement | undefined {
+    const known = template && this.#plans.get(keyOf(state, template, literals));
+    const plan = known?.plan;
+    if (plan === undefined || !isCurrent(known, state.scope.snapshot.version)) return undefined;
+    const values = plan.values(literals, state.scope);
+    return values && { literals, plan, values };
+  }
+
+  #newShape(parsed: ParsedStatement, sample: TextLiterals): Shape {
     const isPlain = parsed.systemTime === undefined && parsed.keyClause === undefined;
-    const free = isPlain ? freeLiterals(parsed, literals).free.map(({ at }) => at) : [];
-    return this.#keep({ sample: literals, free, varying: new Set(), widenings: 0 });
-  }
-
-  /** The same shape, unless this text differs from the others in a further constant. */
-  #widened(shape: Shape, literals: TextLiterals): Shape {
-    const { sample, free, varying, widenings } = shape;
-    const differing = free.filter(
-      (at) => varying.has(at) || constantAt(literals, at) !== constantAt(sample, at),
-    );
-    if (differing.length === varying.size) return shape;
-    const wider = new Set(widenings < wideningsMax ? differing : free);
-    return this.#keep({ sample, free, varying: wider, widenings: widenings + 1 });
-  }
-
-  #keep(parts: Omit<Shape, "number" | "fixed">): Shape {
-    const { sample, free, varying, widenings } = parts;
-    const fixed = [...sample.starts.keys()].filter((at) => !varying.has(at));
-    const shape = { number: ++this.#lastShape, sample, free, varying, fixed, widenings };
+    const free = isPlain ? freePlaces(alone(parsed, sample), sample) : { values: [], operands: [] };
+    const shape: Shape = {
+      sample,
+      free,
+      narrow: free.values.length === 0 ? undefined : this.#newTemplate(sample, []),
+      wide: undefined,
+      widenings: 0,
+      varyingOperands: new Set(),
+      strays: 0,
+    };
     this.#shapes.set(sample.shape, shape);
     return shape;
+  }
+
+  /** Gives the shape new templates if this text differs from the others in further constants. */
+  #widen(shape: Shape, literals: TextLiterals): void {
+    const { sample, free, narrow, wide, varyingOperands } = shape;
+    const differs = (at: number): boolean => constantAt(literals, at) !== constantAt(sample, at);
+    const values = free.values.filter((at) => narrow?.varying.has(at) === true || differs(at));
+    if (narrow !== undefined && values.length > narrow.varying.size) {
+      const varying = shape.widenings++ < wideningsMax ? values : free.values;
+      shape.narrow = this.#newTemplate(sample, varying);
+    }
+    const operands = free.operands.filter(differs);
+    for (const at of operands) varyingOperands.add(at);
+    if (operands.length > 0) shape.strays++;
+    if (shape.strays < straysMin) return;
+    const all = new Set([...(shape.narrow?.varying ?? []), ...varyingOperands]);
+    if (all.size !== wide?.varying.size) shape.wide = this.#newTemplate(sample, all);
+  }
+
+  #newTemplate({ starts }: TextLiterals, places: Iterable<number>): Template {
+    const varying = new Set(places);
+    const fixed = [...starts.keys()].filter((at) => !varying.has(at));
+    return { number: ++this.#lastTemplate, varying, fixed };
   }
 }
 
@@ -163,7 +197,7 @@ function isCurrent(known: KnownPlan | undefined, catalogVersion: number | undefi
 }
 
 /** Of everything besides the catalog that the plan depends on. */
-function keyOf(state: SessionState, { number, fixed }: Shape, literals: TextLiterals): string {
+function keyOf(state: SessionState, { number, fixed }: Template, literals: TextLiterals): string {
   let key = `${number}\n${planKey(state)}`;
   for (const at of fixed) key += `\0${constantAt(literals, at)}`;
   return key;
