@@ -7,7 +7,9 @@ import type { ParsedStatement } from "#sql/parse/parser.ts";
 import { isBoundByParse, planStatement } from "./plan-statement.ts";
 import type { PlannedQuery } from "./planned-query.ts";
 import type { PreparedStatement } from "./prepared-statement.ts";
+import { parseAlone } from "./run-shared.ts";
 import type { SessionState } from "./session-state.ts";
+import type { FoundText } from "./shared-plans.ts";
 
 export interface PrepareRequest {
   readonly name: string;
@@ -15,6 +17,14 @@ export interface PrepareRequest {
   readonly text: string;
   readonly parameterTypeOids: readonly number[];
   readonly isFromSql: boolean;
+  /** Of a text that may share its plan. If it has one, `parsed` is that plan's. */
+  readonly found?: FoundText;
+}
+
+/** Undefined for a text without any. */
+export function onlyStatement(statements: readonly ParsedStatement[]): ParsedStatement | undefined {
+  if (statements.length <= 1) return statements[0];
+  throw new SqlError("syntax_error", "cannot insert multiple commands into a prepared statement");
 }
 
 /** Decides a statement's parameter types and row shape. */
@@ -22,7 +32,7 @@ export async function prepareStatement(
   state: SessionState,
   request: PrepareRequest,
 ): Promise<PreparedStatement> {
-  const { parsed } = request;
+  const { parsed, found } = request;
   const preparedAt = state.statementTimestamp;
   // Drivers prepare each statement that they send, and a spread here would be a twentieth of its time.
   const prepared = (
@@ -32,6 +42,7 @@ export async function prepareStatement(
   ): PreparedStatement => ({
     name: request.name,
     parsed,
+    shared: found?.shared,
     text: request.text,
     preparedAt,
     isFromSql: request.isFromSql,
@@ -49,10 +60,25 @@ export async function prepareStatement(
       columns: undefined,
     });
   }
-  const planned = await planStatement(state, parsed, request.parameterTypeOids);
+  if (found?.shared !== undefined) {
+    const { query } = found.shared.plan;
+    state.requireTransactionAt(undefined);
+    const isCurrent =
+      query.catalogVersion === state.scope.snapshot.version &&
+      (await hasKnownShape(state, request.name, query, query.parameterTypeOids));
+    const { columns } = query;
+    if (isCurrent) return prepared("query", { parameterTypeOids: [], columns }, query);
+    const own = await parseAlone(state, found.shared);
+    return prepareStatement(state, { ...request, parsed: own, found: undefined });
+  }
+  let planned = await planStatement(state, parsed, request.parameterTypeOids);
   if (planned.kind === "query") {
-    const query = await withKnownShape(state, parsed, request, planned.query);
-    return prepared("query", query, query);
+    if (!(await hasKnownShape(state, request.name, planned.query, request.parameterTypeOids))) {
+      planned = await planStatement(state, parsed, request.parameterTypeOids);
+      assert(planned.kind === "query", "a query stays a query");
+    }
+    if (found !== undefined) state.engine.sharedPlans.learn(state, parsed, found.literals);
+    return prepared("query", planned.query, planned.query);
   }
   const { bound } = planned;
   const { parameterTypeOids } = bound;
@@ -61,30 +87,27 @@ export async function prepareStatement(
 
 /**
  * The columns and the inferred types of parameters stay for the statement's life, so they must be those of the catalog as it
- * is now and not as this node last saw it.
+ * is now and not as this node last saw it. False: the transaction has a newer catalog now.
  */
-async function withKnownShape(
+async function hasKnownShape(
   state: SessionState,
-  parsed: ParsedStatement,
-  { name, parameterTypeOids }: PrepareRequest,
+  name: string,
   query: PlannedQuery,
-): Promise<PlannedQuery> {
+  parameterTypeOids: readonly number[],
+): Promise<boolean> {
   const { catalog, kv, isBlock, isReadCommitted } = state.requireTransaction();
-  if (!query.readsCatalog || catalog.isVerified) return query;
+  if (!query.readsCatalog || catalog.isVerified) return true;
   const hasRows = query.columns !== undefined;
   const infers = query.parameterTypeOids.some((oid, at) => oid !== parameterTypeOids[at]);
-  if (!hasRows && !infers) return query;
+  if (!hasRows && !infers) return true;
   // A named statement may run much later. If the block has its snapshot by then, no schema change gives it other columns.
   const needsSnapshot = isBlock && !isReadCommitted && hasRows && name !== "";
   // Most drivers prepare each query anew. A promise saves them a request to the catalog's range.
   const [table] = query.tables;
   const isPresent = !needsSnapshot && kv.readTimestamp === undefined && table !== undefined;
-  if (isPresent && catalog.presumes(tablePrefix(table.id))) return query;
+  if (isPresent && catalog.presumes(tablePrefix(table.id))) return true;
   await catalog.reload();
-  if (catalog.snapshot.version === query.catalogVersion) return query;
-  const again = await planStatement(state, parsed, parameterTypeOids);
-  assert(again.kind === "query", "a query stays a query");
-  return again.query;
+  return catalog.snapshot.version === query.catalogVersion;
 }
 
 /** Statements that give the rows of another one have its columns. */
@@ -141,7 +164,8 @@ export async function queryOf(
     return known;
   }
   prepared.isOutdated = true;
-  const planned = await planStatement(state, prepared.parsed, prepared.parameterTypeOids);
+  const parsed = prepared.shared ? await parseAlone(state, prepared.shared) : prepared.parsed;
+  const planned = await planStatement(state, parsed, prepared.parameterTypeOids);
   assert(planned.kind === "query", "a query stays a query");
   if (!hasColumns(planned.query, prepared.columns)) {
     const { catalog } = state.requireTransaction();

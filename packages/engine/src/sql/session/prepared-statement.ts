@@ -1,12 +1,15 @@
 import type { OutputColumn } from "#sql/bind/query-plan.ts";
 import type { ParsedStatement } from "#sql/parse/parser.ts";
 import type { PlannedQuery } from "./planned-query.ts";
+import type { SharedStatement } from "./shared-plans.ts";
 
 /** A statement under a name, with its parameter types decided. */
 export interface PreparedStatement {
   readonly name: string;
-  /** Undefined: a text without a statement. */
+  /** Undefined: a text without a statement. With `shared`, it is that of another text of the shape. */
   readonly parsed: ParsedStatement | undefined;
+  /** Its first plan is that of its shape, which takes its constants as parameters. Later plans do not look at those. */
+  readonly shared?: SharedStatement | undefined;
   readonly text: string;
   readonly parameterTypeOids: readonly number[];
   /** Undefined when the statement returns no rows. Never changes: clients were told. */

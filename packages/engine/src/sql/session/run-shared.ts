@@ -17,10 +17,9 @@ export async function runShared(
   own: ParsedStatement | undefined,
   invocation: Invocation,
 ): Promise<string> {
-  const { plan, values, literals } = statement;
+  const { plan, values } = statement;
   const planAlone = async (): Promise<PlannedQuery> => {
-    const parsed = own ?? (await state.parse(literals.text))[0];
-    assert(parsed !== undefined, "a text has the statement of its shape");
+    const parsed = own ?? (await parseAlone(state, statement));
     const planned = await planStatement(state, parsed, []);
     assert(planned.kind === "query", "a query stays a query");
     return planned.query;
@@ -28,4 +27,14 @@ export async function runShared(
   const isCurrent = plan.query.catalogVersion === state.scope.snapshot.version;
   const query = isCurrent ? plan.query : await planAlone();
   return runQuery(state, query, { ...invocation, parameters: values }, planAlone);
+}
+
+/** The tree with the statement's own constants. */
+export async function parseAlone(
+  state: SessionState,
+  { literals }: SharedStatement,
+): Promise<ParsedStatement> {
+  const [parsed] = await state.parse(literals.text);
+  assert(parsed !== undefined, "a text has the statement of its shape");
+  return parsed;
 }

@@ -23,7 +23,7 @@ import { limitOf } from "./limit-error.ts";
 import { nodeKind, planStatement, takesSnapshot } from "./plan-statement.ts";
 import type { PlannedQuery } from "./planned-query.ts";
 import { Portal } from "./portal.ts";
-import { currentQuery, portalColumns, prepareStatement } from "./prepare.ts";
+import { currentQuery, onlyStatement, portalColumns, prepareStatement } from "./prepare.ts";
 import type { PreparedStatement } from "./prepared-statement.ts";
 import type {
   BindRequest,
@@ -236,28 +236,18 @@ export class SqlSession implements Session {
     const hadTransaction = state.transaction !== undefined;
     this.#enter(text, true);
     try {
-      const parsing = state.parse(text);
-      const statements = parsing instanceof Promise ? await parsing : parsing;
-      if (statements.length > 1) {
-        throw new SqlError(
-          "syntax_error",
-          "cannot insert multiple commands into a prepared statement",
-        );
-      }
+      // A named statement is likely to run again, and so gets a plan for its own constants.
+      const mayShare = name === "" && parameterTypeOids.length === 0 && !text.includes("$");
+      const found = mayShare ? state.engine.sharedPlans.find(state, text) : undefined;
+      const parsing = found?.shared === undefined ? state.parse(text) : [found.shared.plan.parsed];
+      const parsed = onlyStatement(parsing instanceof Promise ? await parsing : parsing);
       if (name !== "" && state.prepared.has(name)) throw duplicatePrepared(name);
-      const parsed = statements[0];
       if (parsed !== undefined) {
         this.#requireUsable(parsed);
         if (takesSnapshot(parsed)) await state.beginStatement();
       }
-      const prepared = await prepareStatement(state, {
-        name,
-        parsed,
-        text,
-        parameterTypeOids,
-        isFromSql: false,
-      });
-      state.keepPrepared(name, prepared);
+      const request = { name, parsed, text, parameterTypeOids, isFromSql: false, found };
+      state.keepPrepared(name, await prepareStatement(state, request));
       // Looking at the catalog is no reason to tie the statements that follow into one transaction.
       if (!hadTransaction) state.dropUnusedTransaction();
     } catch (error) {
@@ -313,7 +303,7 @@ export class SqlSession implements Session {
     const portal = new Portal(
       request.portal,
       statement,
-      parameters,
+      statement.shared?.values ?? parameters,
       state.statementTimestamp,
       portalColumns(state, statement),
     );

@@ -6,7 +6,7 @@ import { findLiterals } from "#sql/parse/text-literals.ts";
 import { MemoryKv } from "#testing/memory-kv.ts";
 import { RandomLiterals } from "#testing/random-literals.ts";
 import { RandomQueries, randomQueryTables } from "#testing/random-queries.ts";
-import { runText, SqlClient } from "#testing/sql-client.ts";
+import { CollectingSink, runDescribedText, runText, SqlClient } from "#testing/sql-client.ts";
 import { sampled } from "#testing/sampled.ts";
 import type { Session } from "./protocol.ts";
 import { createSessionFactory } from "./session-factory.ts";
@@ -49,8 +49,12 @@ async function openNode(sharedPlans: PlansByShape, kv = new MemoryKv(), nodeId =
 }
 
 /** Everything that the client of a text sees, and what others see of the statement. */
-async function answer({ session, other }: Node, text: string): Promise<unknown> {
-  const { results, notices, error } = await runText(session, text);
+async function answer(
+  { session, other }: Node,
+  text: string,
+  run: typeof runText,
+): Promise<unknown> {
+  const { results, notices, error } = await run(session, text);
   if (error !== undefined) session.failed();
   const { results: seen } = await runText(other, "SELECT query, state FROM pg_stat_activity");
   return {
@@ -63,7 +67,10 @@ async function answer({ session, other }: Node, text: string): Promise<unknown> 
   };
 }
 
-async function openPair(setup: readonly string[]): Promise<{
+async function openPair(
+  setup: readonly string[],
+  run = runText,
+): Promise<{
   readonly plans: CountedPlans;
   compare(text: string): Promise<void>;
 }> {
@@ -71,8 +78,8 @@ async function openPair(setup: readonly string[]): Promise<{
   const sharing = await openNode(plans);
   const plain = await openNode(noPlans);
   const compare = async (text: string): Promise<void> => {
-    const expected = await answer(plain, text);
-    expect(await answer(sharing, text)).toEqual(expected);
+    const expected = await answer(plain, text, run);
+    expect(await answer(sharing, text, run)).toEqual(expected);
   };
   for (const text of setup) await compare(text);
   return { plans, compare };
@@ -88,6 +95,13 @@ test.for(sampled([1, 2, 3, 4]))(
     expect(plans.shared).toBeGreaterThan(50);
   },
 );
+
+test("so do unnamed statements of the extended protocol", async () => {
+  const { plans, compare } = await openPair(RandomLiterals.setup, runDescribedText);
+  const texts = new RandomLiterals(6);
+  for (let count = 0; count < 400; count++) await compare(texts.next());
+  expect(plans.shared).toBeGreaterThan(40);
+});
 
 test("several statements in one text give the same with shared plans as without", async () => {
   const { plans, compare } = await openPair(RandomLiterals.setup);
@@ -400,3 +414,28 @@ test.for([
     expect(results[0]?.columns ?? []).not.toContain("b");
   },
 );
+
+test("an unnamed statement keeps its own constants through a change of its table", async () => {
+  const kv = new MemoryKv();
+  const plans = new CountedPlans();
+  const { session } = await openNode(plans, kv);
+  const there = await openNode(noPlans, kv, 2);
+  for (const setup of aRow) await runText(there.session, setup);
+  const text = "SELECT * FROM t WHERE id = ";
+  for (const id of [7, 8]) await runDescribedText(session, text + id);
+  await session.parse("", `${text}2`, []);
+  await session.sync();
+  expect([plans.shared, session.describeStatement("").parameterTypeOids]).toEqual([1, []]);
+
+  await runText(there.session, "ALTER TABLE t ALTER a SET DEFAULT 1");
+  const sink = new CollectingSink(session, session.describeStatement("").columns);
+  await session.bind({ portal: "", statement: "", parameterFormats: [], parameters: [] });
+  await session.execute("", 0, sink, true);
+  await session.sync();
+  expect(sink.results[0]?.rows.map(([id]) => id)).toEqual(["2"]);
+
+  for (const id of [7, 8]) await runDescribedText(session, text + id);
+  await runText(there.session, "ALTER TABLE t DROP b, DROP at");
+  const { results } = await runDescribedText(session, `${text}1`);
+  expect([plans.shared, results[0]?.rows]).toEqual([2, [["1", "10"]]]);
+});
