@@ -16,3 +16,10 @@ test("Intl is not asked again for each time around a change of the clocks", () =
   expect(readings(1)).toEqual([3600, "CET", 7200, "CEST"]);
   expect(asked).not.toHaveBeenCalled();
 });
+
+test.each(["Europe/Kyiv", "US/Eastern", "America/Nuuk", "NZ-CHAT", "Mexico/BajaNorte", "EST5EDT"])(
+  "%s has that name in whatever case it is asked for",
+  (name) => {
+    expect(getTimeZone(name.toLowerCase()).name).toBe(name);
+  },
+);

@@ -265,7 +265,29 @@ function makeIanaZone(name: string): TimeZone | undefined {
     return undefined;
   }
   const resolved = format.resolvedOptions().timeZone;
-  return new IanaZone(resolved.toLowerCase() === name.toLowerCase() ? resolved : name, format);
+  return new IanaZone(
+    resolved.toLowerCase() === name.toLowerCase() ? resolved : spelled(name),
+    format,
+  );
+}
+
+/** The words of zones' names that have other capitals than a first one. */
+const oddWords: ReadonlyMap<string, string> = new Map(
+  `ACT BajaNorte BajaSur CDT CET CHAT ComodRivadavia CST DeNoronha EasterIsland EDT EET EST GB GMT HST IN LHI MDT MET MST NSW NZ
+  PDT PRC PST ROC ROK SU UCT US UTC WET`
+    .split(/\s+/)
+    .map((word) => [word.toLowerCase(), word]),
+);
+
+/**
+ * Intl takes a name in any case, and gives back only one name for each zone: `Europe/Kiev` for `Europe/Kyiv`. Drivers look up the
+ * session's zone in their own database, by its exact name.
+ */
+function spelled(name: string): string {
+  const capitalised = (word: string): string => word.charAt(0).toUpperCase() + word.slice(1);
+  return name
+    .toLowerCase()
+    .replaceAll(/[a-z]+/g, (word) => oddWords.get(word) ?? capitalised(word));
 }
 
 const posixPattern =
