@@ -1,9 +1,11 @@
 import { assert } from "#base/assert.ts";
-import { SqlError } from "#base/errors.ts";
+import { notSupported, SqlError } from "#base/errors.ts";
 import { tablePrefix } from "#base/keys.ts";
 import type { BoundStatement } from "#sql/bind/statement.ts";
 import type { OutputColumn } from "#sql/bind/query-plan.ts";
 import type { ParsedStatement } from "#sql/parse/parser.ts";
+import { findType } from "#sql/types/type.ts";
+import { userTypeOf } from "#sql/types/user-type.ts";
 import { isBoundByParse, planStatement } from "./plan-statement.ts";
 import type { PlannedQuery } from "./planned-query.ts";
 import type { PreparedStatement } from "./prepared-statement.ts";
@@ -33,6 +35,7 @@ export async function prepareStatement(
   request: PrepareRequest,
 ): Promise<PreparedStatement> {
   const { parsed, found } = request;
+  for (const oid of request.parameterTypeOids) requireParameterType(oid);
   const preparedAt = state.statementTimestamp;
   // Drivers prepare each statement that they send, and a spread here would be a twentieth of its time.
   const prepared = (
@@ -83,6 +86,13 @@ export async function prepareStatement(
   const { bound } = planned;
   const { parameterTypeOids } = bound;
   return prepared("utility", { parameterTypeOids, columns: columnsOf(state, bound) });
+}
+
+/** Clients declare types by their oids, and know those of PostgreSQL. 0 leaves the type open. */
+function requireParameterType(oid: number): void {
+  if (oid === 0 || findType(oid) !== undefined) return;
+  const what = userTypeOf(oid)?.kind === "domain" ? "a domain" : `the type with OID ${oid}`;
+  throw notSupported(`a parameter that is declared with ${what}`);
 }
 
 /**
