@@ -286,7 +286,7 @@ test.each(["DELETE FROM t WHERE id = 0", ""])(
 test("FETCH ALL sends its first rows before it has the last", async () => {
   const { a } = await twoClients();
   await a("BEGIN; DECLARE c CURSOR FOR SELECT 1 / (1500 - g) FROM generate_series(1, 1500) g");
-  expect((await a("FETCH ALL c")).slice(-3)).toEqual(["dataRow 0", "error 22012", "readyForQuery"]);
+  expect((await a("FETCH ALL c")).slice(-3)).toEqual(["dataRow 1", "error 22012", "readyForQuery"]);
 });
 
 test("a cursor over one row has it once after going back", async () => {
@@ -387,4 +387,27 @@ test("a listener hears after a Flush, and each Sync is answered", async () => {
     serialize.sync(),
   );
   expect(answer.filter((name) => name === "readyForQuery")).toHaveLength(2);
+});
+
+test("a declared type that does not exist here is refused by Parse", async () => {
+  const client = await (await serveEngine()).connect();
+  const multirangeOid = 4_451;
+  for (const text of ["SELECT $1", "SET application_name = 'x'"]) {
+    const parse = serialize.parse({ text, types: [multirangeOid] });
+    expect(await exchange(client, parse, serialize.sync())).toEqual([
+      "error 0A000",
+      "readyForQuery",
+    ]);
+  }
+});
+
+test("the rows before one that fails are sent, and a cursor may stop there", async () => {
+  const client = await (await serveEngine()).connect();
+  const query = "SELECT 6 / (3 - n) FROM generate_series(1, 9) n";
+  const send = async (text: string) => (await exchange(client, serialize.query(text))).slice(0, -1);
+  expect(await send(query)).toEqual(["rowDescription", "dataRow 3", "dataRow 6", "error 22012"]);
+  expect(await send(`COPY (${query}) TO STDOUT`)).toContain("copyOutResponse");
+  await send(`BEGIN; DECLARE c CURSOR FOR ${query}`);
+  expect(await send("FETCH 2 c")).toContain("commandComplete FETCH 2");
+  expect(await send("FETCH 1 c")).toContain("error 22012");
 });

@@ -229,9 +229,14 @@ export class RowMaker {
     return new Waves(frame.run, (row) => this.make(row, frame.beside()));
   }
 
-  /** As `makeBatch`, but it ends with the row that passes `batchBytesMax`. */
-  makeSome(batch: Batch, frame: Frame, waves?: Waves<Row, Datum[]>): Eventual<Datum[][]> {
-    return this.#makeMore([], 0, batch, frame, waves);
+  /** As `makeBatch`, but it ends with the row that passes `batchBytesMax`. If it fails, `made` has the rows before. */
+  makeSome(
+    batch: Batch,
+    frame: Frame,
+    waves?: Waves<Row, Datum[]>,
+    made: Datum[][] = [],
+  ): Eventual<Datum[][]> {
+    return this.#makeMore(made, 0, batch, frame, waves);
   }
 
   /** For all rows, in the parts of `makeSome`. */

@@ -19,6 +19,7 @@ import {
   type ColumnFilter,
   type Compile,
 } from "./columns/compute/compile-columns.ts";
+import { FailedBatch } from "./failed-batch.ts";
 import type { Frame } from "./frame.ts";
 import { nextCheckedRow, rowsOfCall } from "./long-calls.ts";
 import { noteRowsRemoved } from "./measure.ts";
@@ -147,10 +148,12 @@ export class ProjectOperator implements Operator {
     if (!isAtHand(input)) return this.#over(input, frame, rowsWanted);
     if (input.length === 0) return input;
     const rows = firstRows(input, rowsWanted);
-    const withRest = (made: Batch): ShortRun =>
-      made.length === rows.length
+    const withRest = (made: Batch | FailedBatch): ShortRun => {
+      if (made instanceof FailedBatch) return made.batches();
+      return made.length === rows.length
         ? made
         : inBatches(made, this.#over([rows.slice(made.length)], frame));
+    };
     return nowOrLater(andThen(this.#makeSome(rows, 0, frame), withRest));
   }
 
@@ -165,6 +168,7 @@ export class ProjectOperator implements Operator {
       for (let from = 0; from < batch.length;) {
         const making = this.#makeSome(batch, from, frame);
         const made = making instanceof Promise ? await making : making;
+        if (made instanceof FailedBatch) return yield* made.batches();
         from += made.length;
         yield made;
         const pause = frame.run.pacer.pace();
@@ -174,7 +178,7 @@ export class ProjectOperator implements Operator {
     }
   }
 
-  #makeSome(batch: Batch, from: number, frame: Frame): Eventual<Batch> {
+  #makeSome(batch: Batch, from: number, frame: Frame): Eventual<Batch | FailedBatch> {
     const expressions = this.#expressions;
     const waves =
       from + 2 < batch.length && this.#goesInWaves() ? expressions.wavesIn(frame) : undefined;
@@ -183,7 +187,15 @@ export class ProjectOperator implements Operator {
       // Only the first row is measured in full, as that of a computed document has to be.
       const count = Math.min(this.#rowsMax, batchBytesMax / rowBytes(first));
       const others = batch.slice(from + 1, from + Math.ceil(count));
-      return andThen(expressions.makeSome(others, frame, waves), (made) => [first].concat(made));
+      const made: Datum[][] = [];
+      const all = (): Batch => [first].concat(made);
+      try {
+        const making = expressions.makeSome(others, frame, waves, made);
+        if (!(making instanceof Promise)) return all();
+        return making.then(all, (error: unknown) => FailedBatch.orThrow(all(), error));
+      } catch (error) {
+        return FailedBatch.orThrow(all(), error);
+      }
     });
   }
 }

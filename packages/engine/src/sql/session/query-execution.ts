@@ -4,6 +4,7 @@ import { isAtHand, shortRun } from "#sql/execute/short-run.ts";
 import { KeptRows } from "#sql/execute/spill/kept-rows.ts";
 import type { StatementRun } from "#sql/execute/statement-run.ts";
 import { finishWrites } from "#sql/execute/foreign-keys/enforce.ts";
+import { FailedBatch } from "#sql/execute/failed-batch.ts";
 import { Frame } from "#sql/execute/frame.ts";
 import { rowBytes } from "#sql/execute/memory-account.ts";
 import type { Batch, Operator } from "#sql/execute/operator.ts";
@@ -104,13 +105,18 @@ export class QueryExecution {
   async #gather(): Promise<void> {
     const rows: Row[] = [];
     let bytes = 0;
-    do {
-      for (const row of this.#held) {
-        rows.push(row);
-        if (bytes < gathered.bytesMax) bytes += rowBytes(row);
-      }
-    } while (rows.length < gathered.rowsMax && bytes < gathered.bytesMax && (await this.#pull()));
-    this.#held = rows;
+    try {
+      do {
+        for (const row of this.#held) {
+          rows.push(row);
+          if (bytes < gathered.bytesMax) bytes += rowBytes(row);
+        }
+      } while (rows.length < gathered.rowsMax && bytes < gathered.bytesMax && (await this.#pull()));
+      this.#held = rows;
+    } catch (error) {
+      this.#batches = FailedBatch.orThrow(rows, error).batches();
+      this.#hasFailed = false;
+    }
   }
 
   #verifyCatalog(): Promise<void> | undefined {
