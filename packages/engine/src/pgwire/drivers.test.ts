@@ -1,5 +1,6 @@
 import { serialize } from "pg-protocol";
 import { expect, test } from "vitest";
+import { oids } from "#sql/types/builtin-types.ts";
 import { exchange, serveEngine } from "#testing/served-engine.ts";
 
 /** What drivers rely on beyond the words of the protocol: each of these is how one of them works. */
@@ -410,4 +411,58 @@ test("the rows before one that fails are sent, and a cursor may stop there", asy
   await send(`BEGIN; DECLARE c CURSOR FOR ${query}`);
   expect(await send("FETCH 2 c")).toContain("commandComplete FETCH 2");
   expect(await send("FETCH 1 c")).toContain("error 22012");
+});
+
+test("the texts in binary values are in the client's encoding, at any depth", async () => {
+  const client = await (await serveEngine()).connect();
+  const setup = `SET client_encoding = LATIN1; CREATE EXTENSION hstore; CREATE DOMAIN word AS text; CREATE TYPE pair AS (n int, w word, l text[]);
+    CREATE TABLE t (a text[], j jsonb, p pair[], h hstore)`;
+  await exchange(client, serialize.query(setup));
+  const int32s = (...numbers: number[]) => Buffer.from(Int32Array.from(numbers).buffer).swap32();
+  const sized = (...parts: Buffer[]) =>
+    Buffer.concat([int32s(Buffer.concat(parts).length), ...parts]);
+  const word = Buffer.from("süß", "latin1");
+  const list = Buffer.concat([int32s(1, 1, oids.text, 2, 1), sized(word), int32s(-1)]);
+  const pair = [
+    int32s(3, oids.int4, 4, 252, oids.text),
+    sized(word),
+    int32s(oids.textArray),
+    sized(list),
+  ];
+  const values = [
+    list,
+    Buffer.from('\u0001"süß"', "latin1"),
+    Buffer.concat([int32s(1, 0, 99_999, 1, 1), sized(...pair)]),
+    Buffer.concat([int32s(1), sized(word), int32s(-1)]),
+  ];
+  const insert = serialize.parse({ text: "INSERT INTO t VALUES ($1, $2, $3, $4)" });
+  await exchange(
+    client,
+    insert,
+    serialize.bind({ values }),
+    serialize.execute({}),
+    serialize.sync(),
+  );
+  const lengths =
+    "length(a[1]), length(j #>> '{}'), length(p[1].w || p[1].l[1]), p[1].n, length((akeys(h))[1])";
+  expect(await exchange(client, serialize.query(`SELECT ${lengths} FROM t`))).toContain(
+    "dataRow 3 3 6 252 3",
+  );
+
+  await client.send(
+    serialize.query("COPY (SELECT a, j, p[1].l, h, row(a[1]) FROM t) TO STDOUT BINARY"),
+  );
+  const sent = Buffer.concat(
+    client.take().flatMap((one) => ("chunk" in one ? [one.chunk as Buffer] : [])),
+  );
+  const fields = [
+    values[0],
+    values[1],
+    list,
+    values[3],
+    Buffer.concat([int32s(1, oids.text), sized(word)]),
+  ];
+  expect(sent.toString("hex")).toContain(
+    Buffer.concat(fields.map((field = word) => sized(field))).toString("hex"),
+  );
 });

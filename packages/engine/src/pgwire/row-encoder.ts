@@ -2,6 +2,7 @@ import { assert } from "#base/assert.ts";
 import { numberOf } from "#base/int64.ts";
 import type { Steps } from "#base/steps.ts";
 import type { OutputColumn } from "#sql/bind/query-plan.ts";
+import { inClientEncoding } from "#sql/types/binary-format.ts";
 import { timestampInfinity } from "#sql/types/datum.ts";
 import type { Datum, Row } from "#sql/types/datum.ts";
 import type { InputContext } from "#sql/types/format-settings.ts";
@@ -41,7 +42,7 @@ export class RowEncoder {
       const { stored } = type.text;
       const write = this.#columns[index];
       if (stored === undefined || write === undefined) return undefined;
-      const isText = formats?.[index] !== 1 || type.binary?.isText === true;
+      const isText = formats?.[index] !== 1 || type.binary?.texts === "whole";
       return placeWriter(type, isText ? stored.printer(context) : undefined, write);
     });
   }
@@ -101,14 +102,15 @@ function binaryWriter(
   prepared: PreparedRow,
   index: number,
 ): ColumnWriter {
-  const { direct, isText } = type.binary ?? {};
+  const { direct, texts } = type.binary ?? {};
   if (direct !== undefined) return directBinaries[direct];
   // Both formats are the same, in the client's encoding.
-  if (isText === true) return textWriter(type, context, prepared, index);
+  if (texts === "whole") return textWriter(type, context, prepared, index);
   return (writer, datum) => {
     const text = prepared.textOf(index, datum);
     const made = text === undefined ? prepared.bytesOf(index, datum) : type.binary?.ofText?.(text);
-    const bytes = made ?? writeBinary(type, datum, context);
+    const inUtf8 = made ?? writeBinary(type, datum, context);
+    const bytes = inClientEncoding(type, inUtf8, writer.encoding, context);
     writer.int32(bytes.length);
     writer.bytes(bytes);
   };

@@ -146,7 +146,7 @@ export class BinaryCopyInput implements CopyInput {
       at = from + Math.max(length, 0);
       if (length === -1) return null;
       try {
-        const value = inUtf8(type.oid, bytes.subarray(from, at), this.#encoding);
+        const value = inUtf8(type.oid, bytes.subarray(from, at), this.#encoding, this.#context);
         return parseBinary(type.oid, type.typmod, value, this.#context);
       } catch (error) {
         throw this.#placed(error, { column: name, value: "" });
@@ -164,7 +164,9 @@ export class BinaryCopyInput implements CopyInput {
       at = from + Math.max(length, 0);
       try {
         const value =
-          length === -1 ? null : inUtf8(type.oid, bytes.subarray(from, at), this.#encoding);
+          length === -1
+            ? null
+            : inUtf8(type.oid, bytes.subarray(from, at), this.#encoding, this.#context);
         const datum = value && (yield* parseBinaryInSteps(type.oid, value, this.#context));
         row.push(datum === null ? null : fitted(type.oid, type.typmod, datum));
       } catch (error) {

@@ -120,7 +120,7 @@ function* readBinaryInSteps(
   const { inputContext, settings } = context;
   return yield* parseBinaryInSteps(
     typeOid,
-    inUtf8(typeOid, bytes, settings.clientEncoding),
+    inUtf8(typeOid, bytes, settings.clientEncoding, inputContext),
     inputContext,
   );
 }
@@ -137,7 +137,12 @@ function inParameter(error: unknown, request: BindRequest, at: number): unknown 
 
 function readBinary(typeOid: number, bytes: Uint8Array, context: ParameterContext): Datum {
   const { inputContext, settings } = context;
-  return parseBinary(typeOid, -1, inUtf8(typeOid, bytes, settings.clientEncoding), inputContext);
+  return parseBinary(
+    typeOid,
+    -1,
+    inUtf8(typeOid, bytes, settings.clientEncoding, inputContext),
+    inputContext,
+  );
 }
 
 function readText(typeOid: number, bytes: Uint8Array, context: ParameterContext): Datum {

@@ -142,8 +142,8 @@ export interface BinaryForm<T extends Datum> {
   writeInSteps?(datum: T, context: InputContext, depth?: number): Steps<Uint8Array>;
   /** The same from the value's text, where that takes most of the time. */
   ofText?(text: string): Uint8Array;
-  /** Whether the bytes are text in the client's encoding. */
-  readonly isText?: boolean;
+  /** Where the bytes have texts, which clients have in their own encoding; see binary-texts.ts. */
+  readonly texts?: "whole" | "behindVersion" | "pairs" | "items" | "fields";
   /** A form that goes to the client without a buffer being made of it. */
   readonly direct?: "boolean" | "int32" | "bigint" | "timestamp" | "float64" | "string";
 }

@@ -143,6 +143,7 @@ export function arrayBinary(element: SqlType, types: TypeDirectory): BinaryForm<
     readInSteps,
     write: (datum, context) => arrayBytes(datum, types, context),
     writeInSteps: (datum, context, depth) => arrayByteSteps(datum, types, context, depth),
+    texts: "items",
   };
 }
 

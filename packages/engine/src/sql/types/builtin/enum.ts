@@ -47,7 +47,7 @@ export function enumType(oid: number, arrayOid: number): SqlType {
     binary: {
       read: (reader, context) => parse(decodeText(reader.rest()), context),
       write: (rank, context) => Buffer.from(format(rank, context), "utf8"),
-      isText: true,
+      texts: "whole",
     },
     order: {
       compare: (left, right) => (left < right ? -1 : left > right ? 1 : 0),

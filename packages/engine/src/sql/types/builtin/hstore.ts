@@ -110,6 +110,7 @@ export const hstoreType = defineType<Datum>({
     read: readPairs,
     write: (datum: Jsonb) => allSteps(writePairs(datum)),
     writeInSteps: writePairs,
+    texts: "pairs",
   },
   casts: [
     cast(textArray, hstore, "explicit", hstoreOfArray),

@@ -146,6 +146,7 @@ export const jsonb = defineType<Jsonb>({
     },
     write: (datum) => binaryOfText(formatDocument(datum)),
     ofText: binaryOfText,
+    texts: "behindVersion",
   },
   order: {
     compare: (left, right) => compareUndecoded(left, right) ?? compareJson(left.value, right.value),

@@ -33,6 +33,7 @@ export const jsonpathType = defineType<string>({
       return canonical(decodeText(reader.rest()));
     },
     write: (datum) => Buffer.concat([Uint8Array.of(binaryVersion), Buffer.from(datum, "utf8")]),
+    texts: "behindVersion",
   },
   order: undefined,
   hash: undefined,

@@ -93,6 +93,7 @@ function openType(
       dependsOn: "catalog",
     },
     binary: {
+      texts: "items",
       read: () => {
         throw notSupported(`binary input of type ${displayName}`);
       },

@@ -48,7 +48,7 @@ function readRecord(reader: BinaryReader, context: InputContext, types: TypeDire
 
 export function recordWriters(
   types: TypeDirectory,
-): Pick<BinaryForm<SqlRecord>, "write" | "writeInSteps"> {
+): Pick<BinaryForm<SqlRecord>, "write" | "writeInSteps" | "texts"> {
   function* writeInSteps(datum: SqlRecord, context: InputContext, depth = 0): Steps<Uint8Array> {
     const { fields, fieldTypeOids, typeOid: ownOid } = completeRecord(datum, context);
     const attributes = ownOid === undefined ? undefined : context.catalog.attributes(ownOid);
@@ -64,6 +64,7 @@ export function recordWriters(
   return {
     write: (datum, context) => allSteps(writeInSteps(datum, context, steppedDepthMax)),
     writeInSteps,
+    texts: "fields",
   };
 }
 

@@ -34,7 +34,7 @@ export const asWritten: TextForm<string> = {
 export const textBinary: BinaryForm<string> = {
   read: (reader) => decodeText(reader.rest()),
   write: (datum) => Buffer.from(datum, "utf8"),
-  isText: true,
+  texts: "whole",
 };
 
 /** By UTF-8 bytes: collation "C". */
