@@ -3,7 +3,7 @@ import { keyAfter } from "#base/bytes.ts";
 import type { Span } from "#base/ids.ts";
 import type { ColumnDescriptor, TableDescriptor } from "./descriptor.ts";
 import type { ObjectChange } from "./object-change.ts";
-import { fenceKey } from "./record.ts";
+import { fenceKey, tableKey } from "./record.ts";
 
 /*
  * A transaction that has written rows by one version of a table may commit under a later one, unless a fence says otherwise
@@ -180,4 +180,17 @@ function withoutMarks(table: TableDescriptor): TableDescriptor {
 
 function isSame(one: TableDescriptor, other: TableDescriptor): boolean {
   return JSON.stringify(one) === JSON.stringify(other);
+}
+
+/** Kept, because each transaction that writes asks for those of its tables, and of the tables that they refer to. */
+const recordSpans = new WeakMap<TableDescriptor, Span>();
+
+export function recordSpanOf(table: TableDescriptor): Span {
+  let span = recordSpans.get(table);
+  if (span === undefined) {
+    const key = tableKey(table.id);
+    span = { start: key, end: keyAfter(key) };
+    recordSpans.set(table, span);
+  }
+  return span;
 }

@@ -1,5 +1,4 @@
 import { assert } from "#base/assert.ts";
-import { keyAfter } from "#base/bytes.ts";
 import { SqlError } from "#base/errors.ts";
 import { isBefore, type Timestamp } from "#base/hlc.ts";
 import type { Span } from "#base/ids.ts";
@@ -21,6 +20,7 @@ import {
   fencesFor,
   fencesOf,
   outdatedWriters,
+  recordSpanOf,
   removersFenceOf,
   type OwnChange,
 } from "./fence.ts";
@@ -165,6 +165,25 @@ export class TransactionCatalog {
     this.#rebase(await this.#committedAt(readTimestamp, signal));
     this.#missed = undefined;
     this.#transaction.forgetOutdated();
+  }
+
+  /** The present catalog with the transaction's own changes, if others have changed it since the base. */
+  async findNewer(signal: AbortSignal): Promise<CatalogSnapshot | undefined> {
+    const present = await this.#committedAt(undefined, signal);
+    return present.version === this.#base.version ? undefined : this.#withOwnChanges(present);
+  }
+
+  /** Moves the transaction's snapshot past the changes of others, this once. 40001 if what it has read or changed is affected. */
+  async moveToPresent(signal: AbortSignal): Promise<void> {
+    const expected = this.#expectsChanges;
+    this.#expectsChanges = true;
+    try {
+      await this.reload();
+      await this.#transaction.catchUp();
+    } finally {
+      this.#expectsChanges = expected;
+    }
+    await this.catchUp(signal);
   }
 
   /** Checks what was read at versionKey. Throws StaleCatalog when the assumption was wrong. */
@@ -510,16 +529,19 @@ export class TransactionCatalog {
   }
 
   #rebase(base: CatalogSnapshot): void {
-    if (this.#changes === undefined) this.#snapshot = base;
-    else if (base.version === this.#base.version) return;
-    else {
-      // The base does not show what others have made in a database that is dropped. Nobody knows of one that is new.
-      if (this.#dropsDatabase) throw concurrentChange("The catalog");
-      const own = netChanges(this.#changes);
-      this.#requireApart(own, changesBetween(this.#base, base));
-      this.#snapshot = withChanges(base, own);
-    }
+    if (this.#changes !== undefined && base.version === this.#base.version) return;
+    this.#snapshot = this.#withOwnChanges(base);
     this.#base = base;
+  }
+
+  /** 40001 if they do not fit that base. */
+  #withOwnChanges(base: CatalogSnapshot): CatalogSnapshot {
+    if (this.#changes === undefined) return base;
+    // The base does not show what others have made in a database that is dropped. Nobody knows of one that is new.
+    if (this.#dropsDatabase) throw concurrentChange("The catalog");
+    const own = netChanges(this.#changes);
+    this.#requireApart(own, changesBetween(this.#base, base));
+    return withChanges(base, own);
   }
 
   #requireApart(ours: readonly ObjectChange[], theirs: readonly ObjectChange[]): void {
@@ -529,8 +551,8 @@ export class TransactionCatalog {
     throw concurrentChange(`The definition of ${found.kind} "${name}"`);
   }
 
-  async #committedAt(asOf: Timestamp, signal: AbortSignal): Promise<CatalogSnapshot> {
-    const reader = this.#kv.begin({ asOf, signal });
+  async #committedAt(asOf: Timestamp | undefined, signal: AbortSignal): Promise<CatalogSnapshot> {
+    const reader = this.#kv.begin(asOf === undefined ? { signal } : { asOf, signal });
     try {
       return await this.#store.at(reader);
     } finally {
@@ -574,17 +596,4 @@ export function concurrentChange(what: string): SqlError {
     "could not serialize access due to a concurrent schema change",
     { detail: `${what} was changed by another transaction.` },
   );
-}
-
-/** Kept, because each transaction that writes asks for those of its tables, and of the tables that they refer to. */
-const recordSpans = new WeakMap<TableDescriptor, Span>();
-
-function recordSpanOf(table: TableDescriptor): Span {
-  let span = recordSpans.get(table);
-  if (span === undefined) {
-    const key = tableKey(table.id);
-    span = { start: key, end: keyAfter(key) };
-    recordSpans.set(table, span);
-  }
-  return span;
 }

@@ -132,3 +132,41 @@ test("a block sets the sequence of a table that it has changed, and another node
   await a("BEGIN; ALTER TABLE s ADD n int; SELECT setval('s_id_seq', 500); COMMIT");
   expect(await b("INSERT INTO s DEFAULT VALUES RETURNING id")).toContain("\n501\n");
 });
+
+describe.each(["repeatable read", "serializable"])("a block under %s", (level) => {
+  test("finds what another session has made after its snapshot", async () => {
+    const { a, b } = await open(level);
+    await a("BEGIN; INSERT INTO u VALUES (2); DECLARE early CURSOR FOR TABLE u");
+    await b("CREATE TABLE pools (name text PRIMARY KEY); INSERT INTO pools VALUES ('first')");
+    await a("INSERT INTO pools VALUES ('second')");
+    await b("ALTER TABLE t ADD m int DEFAULT 7");
+    expect(await a("SELECT m FROM t WHERE id = 1")).toBe("m\n7\nSELECT 1");
+    await b("CREATE SCHEMA s; CREATE TYPE s.mood AS ENUM ('calm')");
+    await a("CREATE TABLE own (mood s.mood)");
+    expect(await a("FETCH ALL early")).toBe("id\n1\n2\nFETCH 2");
+    await a("COMMIT");
+    expect(await b("TABLE pools")).toBe("name\nfirst\nsecond\nSELECT 2");
+  });
+
+  test.each(["UPDATE t SET n = 0 WHERE id = 1", "TRUNCATE t"])(
+    "gets 40001 for a newer table after %s, and keeps its snapshot",
+    async (change) => {
+      const { time, first, a, b } = await open(level);
+      const read = "SELECT n FROM t WHERE id = 1";
+      await a(`BEGIN; ${read}; SAVEPOINT s`);
+      await b(`${change}; CREATE TABLE pools (name text)`);
+      expect(await time.run(first("TABLE pools"))).toContain("40001");
+      await a("ROLLBACK TO s");
+      expect(await a(read)).toBe("n\n1\nSELECT 1");
+    },
+  );
+
+  test("keeps its snapshot where a name is missing for everybody", async () => {
+    const { time, first, a, b } = await open(level);
+    await a("BEGIN; SELECT n FROM t WHERE id = 1; SAVEPOINT s");
+    await b("INSERT INTO u VALUES (2); CREATE TABLE pools (name text)");
+    expect(await time.run(first("TABLE nowhere"))).toContain("42P01");
+    await a("ROLLBACK TO s");
+    expect(await a("TABLE u")).toBe("id\n1\nSELECT 1");
+  });
+});

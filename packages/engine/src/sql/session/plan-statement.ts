@@ -6,6 +6,7 @@ import { continued, inSteps } from "#sql/execute/pacer.ts";
 import { isLongText } from "#sql/parse/parser.ts";
 import type { ParsedStatement } from "#sql/parse/parser.ts";
 import { requireClusterVersion } from "./cluster-version-need.ts";
+import { moveToNewerName } from "./newer-names.ts";
 import { PlannedQuery } from "./planned-query.ts";
 import type { SessionState } from "./session-state.ts";
 import { withStatistics } from "./statistics/with-statistics.ts";
@@ -117,9 +118,10 @@ export async function planStatement(
       return await bindAndPlan(state, parsed, parameterTypeOids);
     } catch (error) {
       // A name that is missing here may have been created elsewhere since this node last looked.
-      if (!isSqlError(error) || catalog.isVerified) throw error;
+      if (!isSqlError(error)) throw error;
       const before = catalog.snapshot;
-      if ((await catalog.reload()) === before) throw error;
+      if (!catalog.isVerified && (await catalog.reload()) !== before) continue;
+      if (!(await moveToNewerName(state, parsed, parameterTypeOids, error))) throw error;
     }
   }
 }
