@@ -1,3 +1,4 @@
+import { SqlError } from "#base/errors.ts";
 import { createdExtensions } from "#catalog/extension.ts";
 import { namesOf, oidOf } from "#catalog/relations.ts";
 import type { CatalogSnapshot } from "#catalog/snapshot.ts";
@@ -38,6 +39,7 @@ export class CatalogNames implements CatalogLookup {
   findRelation(nameParts: readonly string[]): number | undefined {
     const name = nameParts.at(-1);
     if (name === undefined) return undefined;
+    if (nameParts.length > 2) this.#requireOwnDatabase(nameParts);
     const isTemporary = nameParts.at(-2) === "pg_temp";
     const schema = isTemporary ? this.#temporarySchema : nameParts.at(-2);
     if (isTemporary && schema === undefined) return undefined;
@@ -46,6 +48,21 @@ export class CatalogNames implements CatalogLookup {
         ? this.#snapshot.resolveRelation(name, this.#searchPath)
         : this.#snapshot.findRelation(schema, name);
     return relation === undefined ? undefined : oidOf(relation);
+  }
+
+  #requireOwnDatabase(nameParts: readonly string[]): void {
+    const shown = nameParts.join(".");
+    if (nameParts.length > 3) {
+      throw new SqlError(
+        "syntax_error",
+        `improper relation name (too many dotted names): ${shown}`,
+      );
+    }
+    if (nameParts[0] === this.#snapshot.database.name) return;
+    throw new SqlError(
+      "feature_not_supported",
+      `cross-database references are not implemented: "${shown}"`,
+    );
   }
 
   relationName(oid: number): string | undefined {

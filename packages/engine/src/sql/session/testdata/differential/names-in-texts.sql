@@ -30,3 +30,7 @@ CREATE VIEW ranked AS SELECT id, (
   FROM ranks_of_the_orders_that_wait_for_the_approval_of_a_second_team;
 SELECT * FROM ranked ORDER BY id;
 SELECT substring(pg_get_viewdef('ranked') FROM '\w+_1');
+SELECT 'elsewhere.pg_catalog.pg_class'::regclass;
+SELECT to_regclass('elsewhere.pg_catalog.pg_class');
+SELECT 'a.b.pg_catalog.pg_class'::regclass;
+SELECT (quote_ident(current_database()) || '.pg_catalog.pg_class')::regclass;
