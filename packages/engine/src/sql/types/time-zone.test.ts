@@ -17,9 +17,14 @@ test("Intl is not asked again for each time around a change of the clocks", () =
   expect(asked).not.toHaveBeenCalled();
 });
 
-test.each(["Europe/Kyiv", "US/Eastern", "America/Nuuk", "NZ-CHAT", "Mexico/BajaNorte", "EST5EDT"])(
-  "%s has that name in whatever case it is asked for",
-  (name) => {
-    expect(getTimeZone(name.toLowerCase()).name).toBe(name);
-  },
-);
+test.each([
+  "Europe/Kyiv",
+  "US/Eastern",
+  "America/Nuuk",
+  "NZ-CHAT",
+  "Mexico/BajaNorte",
+  "EST5EDT",
+  "PRC",
+])("%s has that name in whatever case it is asked for", (name) => {
+  expect(getTimeZone(name.toLowerCase()).name).toBe(name);
+});

@@ -273,8 +273,8 @@ function makeIanaZone(name: string): TimeZone | undefined {
 
 /** The words of zones' names that have other capitals than a first one. */
 const oddWords: ReadonlyMap<string, string> = new Map(
-  `ACT BajaNorte BajaSur CDT CET CHAT ComodRivadavia CST DeNoronha EasterIsland EDT EET EST GB GMT HST IN LHI MDT MET MST NSW NZ
-  PDT PRC PST ROC ROK SU UCT US UTC WET`
+  `ACT BajaNorte BajaSur CDT CHAT ComodRivadavia CST DeNoronha EasterIsland EDT EST GB GMT IN LHI MDT MST NSW NZ PDT PST SU
+  UCT US UTC`
     .split(/\s+/)
     .map((word) => [word.toLowerCase(), word]),
 );
@@ -284,6 +284,7 @@ const oddWords: ReadonlyMap<string, string> = new Map(
  * session's zone in their own database, by its exact name.
  */
 function spelled(name: string): string {
+  if (name.length <= 3) return name.toUpperCase();
   const capitalised = (word: string): string => word.charAt(0).toUpperCase() + word.slice(1);
   return name
     .toLowerCase()
