@@ -19,7 +19,9 @@ export async function enterDatabase(
   const database = databases.find((one) => one.name === name);
   // Releases of before, which may still serve the cluster, know one database.
   if (database === undefined || engine.knobs.clusterVersion < 3) {
-    throw new SqlError("invalid_catalog_name", `database "${name}" does not exist`);
+    // Some tools connect there to make their own database.
+    const hint = name === "template1" ? 'Connect to "postgres" instead.' : undefined;
+    throw new SqlError("invalid_catalog_name", `database "${name}" does not exist`, { hint });
   }
   if (database.isOpen === false) {
     throw new SqlError(

@@ -63,6 +63,8 @@ test("a database goes with all that is in it, and not under its users", async ()
   await shop.close();
   expect(await time.run(dropping)).toBe("DROP DATABASE");
   await expect(connect("shop")).rejects.toThrow('database "shop" does not exist');
+  const hint = 'Connect to "postgres" instead.';
+  await expect(connect("template1")).rejects.toMatchObject({ fields: { hint } });
   await runText(home, "CREATE DATABASE shop");
   expect(await show(await connect("shop"), "SELECT * FROM items")).toContain("42P01");
 });
