@@ -247,6 +247,19 @@ test("a shape has a plan from the third text on", async () => {
   expect(shared).toEqual([0, 0, 1, 2]);
 });
 
+test("plans that the schema outdates before they are used are made only for many texts", async () => {
+  const { plans, compare } = await openPair(aRow);
+  const sharedOf = async (count: number): Promise<number> => {
+    const before = plans.shared;
+    await compare(`ALTER TABLE t ALTER a SET DEFAULT ${before}`);
+    for (let id = 0; id < count; id++) await compare(`SELECT a FROM t WHERE id = ${id}`);
+    return plans.shared - before;
+  };
+  const shared: number[] = [];
+  for (const count of [3, 3, 3, 3, 28, 3]) shared.push(await sharedOf(count));
+  expect(shared).toEqual([1, 1, 1, 0, 10, 1]);
+});
+
 test("the statements of a batch share their plan, but not beyond a change of their table", async () => {
   const { plans, compare } = await openPair(aRow);
   const updates = [1, 2, 3, 4, 5]

@@ -19,12 +19,17 @@ const wideningsMax = 3;
 /** Operands become parameters when so many texts with other ones than the first have found no plan. Few different ones get a plan each. */
 const straysMin = 8;
 
+/** To make a shared plan takes about as long as to plan so many texts. */
+const paidHits = 3;
+
 /** Which constants of a shape are parameters. They are named by their places among those of the text. */
 interface Template {
   readonly number: number;
   readonly varying: ReadonlySet<number>;
   /** All others: a plan is for one value of each. They may be of use to the optimiser, as for a partial index. */
   readonly fixed: readonly number[];
+  /** Tries that gave no plan, and plans that were outdated before they had paid, since one last has. */
+  wasted: number;
 }
 
 interface Shape {
@@ -45,7 +50,8 @@ interface KnownPlan {
   /** Undefined: none was made under this catalog. */
   readonly plan: SharedPlan | undefined;
   /** The texts that were planned by themselves since, but for the first. */
-  tries: number;
+  misses: number;
+  hits: number;
   readonly textLength: number;
 }
 
@@ -108,14 +114,17 @@ export class SharedPlans {
       const key = keyOf(state, template, literals);
       const known = this.#plans.get(key);
       const current = isCurrent(known, catalogVersion) ? known : undefined;
-      const tries = current?.tries ?? 0;
+      if (known?.plan !== undefined && current === undefined && known.hits < paidHits)
+        template.wasted++;
+      const misses = current?.misses ?? 0;
       if (current === undefined && template.number <= lastBefore) {
-        this.#plans.set(key, { catalogVersion, plan: undefined, tries, textLength });
-      } else if (current?.plan === undefined && isWorthTrying(tries)) {
+        this.#plans.set(key, { catalogVersion, plan: undefined, misses, hits: 0, textLength });
+      } else if (current?.plan === undefined && isWorthTrying(template, misses)) {
         const plan = makeSharedPlan(state, alone(parsed, literals), literals, template.varying);
-        this.#plans.set(key, { catalogVersion, plan, tries: tries + 1, textLength });
+        this.#plans.set(key, { catalogVersion, plan, misses: misses + 1, hits: 0, textLength });
         if (plan !== undefined) return;
-      } else if (current !== undefined) current.tries++;
+        template.wasted++;
+      } else if (current !== undefined) current.misses++;
     }
   }
 
@@ -128,11 +137,15 @@ export class SharedPlans {
     template: Template | undefined,
     literals: TextLiterals,
   ): SharedStatement | undefined {
-    const known = template && this.#plans.get(keyOf(state, template, literals));
-    const plan = known?.plan;
-    if (plan === undefined || !isCurrent(known, state.scope.snapshot.version)) return undefined;
+    if (template === undefined) return undefined;
+    const known = this.#plans.get(keyOf(state, template, literals));
+    if (known?.plan === undefined || !isCurrent(known, state.scope.snapshot.version))
+      return undefined;
+    const { plan } = known;
     const values = plan.values(literals, state.scope);
-    return values && { literals, plan, values };
+    if (values === undefined) return undefined;
+    if (++known.hits === paidHits) template.wasted = 0;
+    return { literals, plan, values };
   }
 
   #newShape(parsed: ParsedStatement, sample: TextLiterals): Shape {
@@ -171,7 +184,7 @@ export class SharedPlans {
   #newTemplate({ starts }: TextLiterals, places: Iterable<number>): Template {
     const varying = new Set(places);
     const fixed = [...starts.keys()].filter((at) => !varying.has(at));
-    return { number: ++this.#lastTemplate, varying, fixed };
+    return { number: ++this.#lastTemplate, varying, fixed, wasted: 0 };
   }
 }
 
@@ -181,9 +194,12 @@ function alone(parsed: ParsedStatement, { text }: TextLiterals): ParsedStatement
   return parseStatements(text, { statementLengthMax: text.length })[0] ?? parsed;
 }
 
-/** A text may have no plan to share only because of the constants that it came with. So there are further tries, ever more seldom. */
-function isWorthTrying(tries: number): boolean {
-  return tries < 3 || Number.isInteger(Math.log2(tries) / 2);
+/**
+ * A text may have no plan to share only because of the constants that it came with, and a plan may go unused only because the schema has
+ * changed, as it does all the time under a test suite. So there are further tries, ever more seldom.
+ */
+function isWorthTrying({ wasted }: Template, misses: number): boolean {
+  return (wasted < 3 && misses < 3) || (misses >= 16 && Number.isInteger(Math.log2(misses) / 2));
 }
 
 function constantAt({ text, starts, ends }: TextLiterals, at: number): string {
