@@ -84,7 +84,10 @@ async function finishSchemaChange(state: SessionState): Promise<void> {
 }
 
 async function emptyTemporaries(state: SessionState): Promise<void> {
-  if (state.transaction === undefined || state.transaction.isReadOnly) return;
+  if (state.transaction === undefined) return;
+  const { isReadOnly, kv, catalog } = state.transaction;
+  // One that is read-only may write to temporary tables, and may have made some before it became so.
+  if (isReadOnly && kv.writeCount === 0 && !catalog.isChanged) return;
   const run = newRun(state, []);
   try {
     await state.temporaries.beforeCommit(run, async (tables) => {
