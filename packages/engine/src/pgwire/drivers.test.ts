@@ -466,3 +466,17 @@ test("the texts in binary values are in the client's encoding, at any depth", as
     Buffer.concat(fields.map((field = word) => sized(field))).toString("hex"),
   );
 });
+
+test("a binary array in another encoding is refused if it is cut short, or has a letter that the client lacks", async () => {
+  const client = await (await serveEngine()).connect();
+  await exchange(client, serialize.query("SET client_encoding = LATIN1"));
+  const head = Int32Array.of(1, 0, oids.text, 1, 1, 5);
+  const cut = Buffer.concat([Buffer.from(head.buffer).swap32(), Buffer.from("sü", "latin1")]);
+  const parse = serialize.parse({ text: "SELECT $1::text[]" });
+  const answer = await exchange(client, parse, serialize.bind({ values: [cut] }), serialize.sync());
+  expect(answer.filter((line) => line.startsWith("error"))).toEqual([
+    expect.stringMatching(/^error (08P01|22P03)$/),
+  ]);
+  const greek = serialize.query("COPY (SELECT ARRAY[chr(945)]) TO STDOUT BINARY");
+  expect(await exchange(client, greek)).toContain("error 22P05");
+});
