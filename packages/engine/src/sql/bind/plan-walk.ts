@@ -149,11 +149,15 @@ export function mapOwnExpressions(
         plan.constraint === undefined ? undefined : mapConstraint(plan.constraint, map);
       const filter = mapOptional(plan.filter);
       const limitHint = mapOptional(plan.limitHint);
+      const heads = plan.groupHeads;
+      const count = mapOptional(heads?.count);
+      const groupHeads = heads && count && count !== heads.count ? { ...heads, count } : heads;
       return constraint === plan.constraint &&
         filter === plan.filter &&
-        limitHint === plan.limitHint
+        limitHint === plan.limitHint &&
+        groupHeads === heads
         ? plan
-        : { ...plan, constraint, filter, limitHint };
+        : { ...plan, constraint, filter, limitHint, groupHeads };
     }
     case "virtualScan": {
       const filter = mapOptional(plan.filter);

@@ -98,6 +98,16 @@ export interface TermSearch {
   readonly condition: Expression;
 }
 
+/** Of the rows that pass a scan's filter and have equal values in the first columns of its index, only the first ones matter. It may give more. */
+export interface GroupHeads {
+  /** The number of those columns. They include all for which a search has a value. */
+  readonly width: number;
+  /** Rows of each group, in the direction of the scan. It reads no row; null: all. */
+  readonly count: Expression;
+  /** The optimiser's estimate of the groups, and of the share of the entries that is needed. */
+  readonly expected: { readonly groupCount: number; readonly share: number };
+}
+
 export interface ScanPlan extends Node {
   readonly kind: "scan";
   readonly table: TableDescriptor;
@@ -112,6 +122,9 @@ export interface ScanPlan extends Node {
   readonly reverse: boolean;
   /** Of a key USING HASH: its rows must come in the order of the key, so the buckets are merged. */
   readonly mergesBuckets?: boolean;
+  /** Its rows must come in the order of the key's columns from this place on, so the searches for the values before it are merged. */
+  readonly mergedFrom?: number | undefined;
+  readonly groupHeads?: GroupHeads | undefined;
   /** The optimiser has found a sort cheaper than any other index or direction. */
   readonly givesNoOrder?: true;
   /** So many rows are likely to be enough; undefined: all are wanted. */

@@ -3,7 +3,11 @@ import { KeyReader } from "#base/key-encoding.ts";
 import { readableColumnIds } from "#catalog/covered-columns.ts";
 import { answersAlone, pinnedValues } from "#sql/bind/pinned-columns.ts";
 import type { Datum } from "#sql/types/datum.ts";
-import { findKeyColumnDecoder, type KeyColumnDecoder } from "#sql/types/key-codec.ts";
+import {
+  findEqualValueDecoder,
+  findKeyColumnDecoder,
+  type KeyColumnDecoder,
+} from "#sql/types/key-codec.ts";
 import { rowFormat } from "./row-codec.ts";
 import type { IndexCodec, RowDecoder, TableCodec } from "./row-codec.ts";
 
@@ -85,19 +89,43 @@ class KeysDecoder implements EntryDecoder {
       this.#primary?.decode(this.#codec.primaryKeyOfEntry(this.#index, entry), emptyRow) ??
       this.#nulls.slice();
     const reader = this.#reader.reset(key, this.#index.start.length);
-    for (const { read, nullMarker, isDescending, slot } of this.#keyColumns) {
-      let datum: Datum = null;
-      if (key[reader.offset] === nullMarker) reader.u8();
-      else if (!isDescending) datum = read(reader);
-      else {
-        const from = reader.offset;
-        datum = read(reader.reset(complementFrom(key, from)));
-        reader.reset(key, from + reader.offset);
-      }
-      if (slot >= 0) row[slot] = datum;
+    for (const column of this.#keyColumns) {
+      const datum = readColumn(reader, key, column);
+      if (column.slot >= 0) row[column.slot] = datum;
     }
     return row;
   }
+}
+
+/** Finds where so many first columns of a key end. The optimiser has made sure that their types can be read. */
+export function columnsEnd(index: IndexCodec, width: number): (key: Uint8Array) => number {
+  const columns = index.columns.slice(0, width).map(({ id, typeOid, codec }, at): KeyColumn => {
+    const read = findEqualValueDecoder(typeOid);
+    assert(read !== undefined, "column % of an index cannot be passed", id);
+    return { read, nullMarker: codec.nullMarker, isDescending: index.isDescending(at), slot: -1 };
+  });
+  const reader = new KeyReader(emptyRow);
+  return (key) => {
+    reader.reset(key, index.start.length);
+    for (const column of columns) readColumn(reader, key, column);
+    return reader.offset;
+  };
+}
+
+function readColumn(
+  reader: KeyReader,
+  key: Uint8Array,
+  { read, nullMarker, isDescending }: KeyColumn,
+): Datum {
+  const from = reader.offset;
+  if (key[from] === nullMarker) {
+    reader.u8();
+    return null;
+  }
+  if (!isDescending) return read(reader);
+  const datum = read(reader.reset(complementFrom(key, from)));
+  reader.reset(key, from + reader.offset);
+  return datum;
 }
 
 /** The rest of a key, in which a descending column has its ascending form. */

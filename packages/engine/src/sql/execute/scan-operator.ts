@@ -11,28 +11,25 @@ import { filterBlocks } from "./columns/block-operators.ts";
 import { asBatches, type Blocks } from "./columns/block.ts";
 import { ColumnScan } from "./columns/column-scan.ts";
 import { compileColumnFilter, type ColumnFilter } from "./columns/compute/compile-columns.ts";
-import { entryDecoder, type EntryDecoder } from "./entry-decoder.ts";
+import { columnsEnd, entryDecoder, type EntryDecoder } from "./entry-decoder.ts";
+import { EntryReader, gatheredBytesMax, gatheredSpansMax } from "./entry-reader.ts";
 import { Frame } from "./frame.ts";
 import { batchRowsMax, evaluateOne, filterBatch } from "./operator.ts";
 import type { Batch, Compiled, Operator, RunSingle, ShortRun } from "./operator.ts";
 import type { Expression } from "#sql/bind/expression.ts";
 import { FoundRows } from "./gin/found-rows.ts";
-import { mergeBuckets } from "./merge-buckets.ts";
+import { readGroupHeads, type HeadReader } from "./group-heads.ts";
 import { readAhead } from "./read-ahead.ts";
 import { tableCodec } from "./row-codec.ts";
 import type { IndexCodec, TableCodec } from "./row-codec.ts";
 import { RowFetcher, type ScanLock } from "./row-fetcher.ts";
 import { RowSieve } from "./row-sieve.ts";
-import { scanPrefixes } from "./scan-prefixes.ts";
 import { RangeMaker, type ScanRange } from "./scan-range.ts";
 import { measureLookup, noteRowsRemoved } from "./measure.ts";
 import { inBatches, nowOrLater } from "./short-run.ts";
 import { callTicks, rowTicks } from "./ticks.ts";
 import type { ReadCount } from "./usage/usage.ts";
 import { Waves } from "./waves.ts";
-
-/** After so many single look-ups, the scan checks whether they are still worthwhile. */
-const prefixesFoundMax = 64;
 
 /** Under a limit, a scan with a filter begins with so many rows more, in the hope that most of them pass. */
 const filteredRowsMore = 32;
@@ -45,10 +42,6 @@ const sampleRows = 32;
 
 /** A filtered scan that is to ask for so many rows goes on in columns: of a whole table, or of a span in which most rows fail. */
 const rowsBeforeColumns = 4 * batchRowsMax;
-
-/** The entries of several spans are gathered up to these bounds. The operator above may want only the first row. */
-const gatheredSpansMax = 64;
-const gatheredBytesMax = 256 * 1024;
 
 /** A lookup takes no further outer row once it has so many keys. Each may bring an array of them. */
 const lookupKeysMax = 16 * batchRowsMax;
@@ -71,6 +64,11 @@ interface ScanUse {
 interface KeptRows {
   readonly kept: Batch;
   readonly entryCount: number;
+}
+
+/** A plan's `groupHeads`, compiled. */
+interface Heads extends Pick<HeadReader, "prefixLength"> {
+  readonly count: Compiled;
 }
 
 const keepLayout = layoutKeeper();
@@ -99,7 +97,9 @@ export class ScanOperator implements Operator {
   readonly #sieve: (() => RowSieve | undefined) | undefined;
   readonly #lateColumns: (() => ColumnScan | undefined) | undefined;
   readonly #skipped: Compiled | undefined;
+  readonly #heads: Heads | undefined;
   readonly #fetcher: RowFetcher;
+  readonly #searches: EntryReader;
   readonly #reading: ReadOptions;
   readonly #isDrained: boolean;
   /** So many rows more than are wanted a short run reads, because the filter has dropped some in the runs before. */
@@ -130,6 +130,13 @@ export class ScanOperator implements Operator {
       lock,
       reading,
     });
+    this.#searches = new EntryReader(plan, this.#index, this.#fetcher, reading);
+    const heads = plan.groupHeads;
+    this.#heads = heads && {
+      count: compile(heads.count),
+      prefixLength:
+        heads.width > this.#ranges.searchedWidth ? columnsEnd(this.#index, heads.width) : undefined,
+    };
     this.#limitHint = plan.limitHint === undefined ? undefined : compile(plan.limitHint);
     this.#isPrimary = plan.indexId === plan.table.primaryIndex.id;
     const isWorthColumns = prefersColumns || plan.filter !== undefined;
@@ -166,7 +173,7 @@ export class ScanOperator implements Operator {
     if (this.runSingle !== undefined) return nowOrLater(this.runSingle(frame));
     const isShort =
       rowsWanted <= this.#shortRows(frame) || (this.#limitHint ?? this.#skipped) === undefined;
-    if (!isShort || this.#found !== undefined || this.#columnsOfRun() !== undefined)
+    if (!isShort || (this.#found ?? this.#heads ?? this.#columnsOfRun()) !== undefined)
       return this.run(frame);
     return nowOrLater(
       andThen(this.#ranges.make(frame), (range) => this.#search(range, rowsWanted, frame)),
@@ -234,34 +241,33 @@ export class ScanOperator implements Operator {
       }
       return;
     }
-    if (range.kind === "prefixes") {
-      yield* this.#scanPrefixes(range.prefixes, range.areWholeKeys, frame);
-      return;
-    }
     const limit = this.#limitHint && (await rowsWanted(this.#limitHint, frame));
     const { run } = frame;
-    if (this.#limitHint === undefined && run.transaction.readTimestamp === undefined) {
+    if (range.kind === "prefixes") {
+      yield* this.#keepAll(this.#searches.ofPrefixes(range, run), frame, limit);
+      return;
+    }
+    if (
+      (this.#limitHint ?? this.#heads) === undefined &&
+      run.transaction.readTimestamp === undefined
+    ) {
       const spans = range.kind === "buckets" ? range.buckets.flat() : range.spans;
       await run.transaction.expectScans(spans);
     }
-    if (range.kind === "buckets") {
-      const entries = mergeBuckets(range.buckets, {
-        columnsAt: this.#codec.primary.start.length,
-        reverse: this.#plan.reverse,
-        rowsWanted: this.#filter === undefined ? limit : undefined,
-        scan: (span, { rowsMax, ...options }) =>
-          frame.run.scan(span, {
-            ...this.#reading,
-            ...options,
-            rowsMax: Math.min(rowsMax, frame.run.pacer.readRows),
-          }),
-      });
-      for await (const some of entries) yield* this.#keepEntries(some, frame);
+    const expected = this.#filter === undefined ? limit : limit && limit + filteredRowsMore;
+    if (
+      range.kind === "buckets" ||
+      (this.#plan.mergedFrom !== undefined && range.spans.length > 1)
+    ) {
+      yield* this.#keepAll(this.#searches.merged(range, expected, run), frame, expected);
       return;
     }
-    const expected = this.#filter === undefined ? limit : limit && limit + filteredRowsMore;
     const rowsMax = Math.min(expected ?? batchRowsMax, batchRowsMax);
     const spans = this.#plan.reverse ? [...range.spans].reverse() : range.spans;
+    if (this.#heads !== undefined) {
+      yield* this.#groupHeads(spans, this.#heads, frame);
+      return;
+    }
     if (spans.length > 1 && limit === undefined) {
       yield* this.#scanSpans(spans, frame);
       return;
@@ -304,7 +310,8 @@ export class ScanOperator implements Operator {
       const making = this.#ranges.make(inner);
       const range = making instanceof Promise ? await making : making;
       if (range.kind === "prefixes") {
-        for await (const rows of this.#scanPrefixes(range.prefixes, true, inner)) own.push(...rows);
+        const entries = this.#searches.ofPrefixes(range, frame.run);
+        for await (const rows of this.#keepAll(entries, inner)) own.push(...rows);
         break;
       }
       if (range.kind !== "points") continue;
@@ -343,53 +350,42 @@ export class ScanOperator implements Operator {
     return found;
   }
 
-  async *#scanPrefixes(
-    prefixes: readonly string[],
-    areWholeKeys: boolean,
+  /** Under a limit, each row may be the last one that is needed. So the first are made by themselves, and then twice as many each time. */
+  async *#keepAll(
+    source: AsyncIterable<readonly KeyValue[]>,
     frame: Frame,
+    firstRows = Infinity,
   ): AsyncGenerator<Batch> {
+    let taken = 0;
+    for await (const entries of source) {
+      let start = 0;
+      do {
+        const some = entries.slice(start, start + Math.max(firstRows - taken, taken));
+        yield* this.#keepEntries(some, frame);
+        start += some.length;
+        taken += some.length;
+      } while (start < entries.length);
+    }
+  }
+
+  async *#groupHeads(spans: readonly Span[], heads: Heads, frame: Frame): AsyncGenerator<Batch> {
     const { run } = frame;
     const { reverse } = this.#plan;
-    const reading = this.#reading;
-    const fetcher = this.#fetcher;
-    const scan = (span: Span): Promise<ScanChunk> =>
-      run.scan(span, { rowsMax: run.pacer.readRows, reverse, ...reading });
-    const entries = scanPrefixes(prefixes, {
+    const isUnchecked = this.#reading.isUnchecked === true;
+    const reader: HeadReader = {
+      count: (await rowsWanted(heads.count, frame)) ?? Infinity,
       reverse,
-      areWholeKeys,
-      scan,
-      findMax: areWholeKeys ? batchRowsMax : prefixesFoundMax,
-      async *find(some) {
-        if (areWholeKeys) {
-          for (let left = some; left.length > 0;) {
-            const values = await fetcher.read(left, run);
-            yield left.flatMap((key, at) => {
-              const value = values[at];
-              return value === undefined ? [] : { key, value };
-            });
-            left = left.slice(values.length);
-          }
-          return;
-        }
-        const spans = some.map(prefixSpan);
-        const waves = new Waves(run, scan);
-        let found: KeyValue[] = [];
-        for (const [at, span] of spans.entries()) {
-          let chunk = (await waves.resultFor(spans, at)) ?? (await scan(span));
-          for (; chunk.rest !== undefined; chunk = await scan(chunk.rest)) {
-            yield found.concat(chunk.rows);
-            found = [];
-          }
-          found.push(...chunk.rows);
-          const hasLong = chunk.rows.some(
-            ({ value }) => value.length * gatheredSpansMax > gatheredBytesMax,
-          );
-          if (hasLong || found.length >= gatheredSpansMax) yield found.splice(0);
-        }
-        yield found;
+      prefixLength: heads.prefixLength,
+      keepsAll: this.#filter === undefined,
+      scan: async (span, rowsMax) => {
+        const pause = run.pacer.pace();
+        if (pause !== undefined) await pause;
+        const options = { isUnchecked, reverse, rowsMax: Math.min(rowsMax, run.pacer.readRows) };
+        return run.scanNow(span, options) ?? run.scan(span, options);
       },
-    });
-    for await (const some of entries) yield* this.#keepEntries(some, frame);
+      rowsOf: (entries) => this.#keepEntries(entries, frame),
+    };
+    for (const span of spans) yield* readGroupHeads(span, reader);
   }
 
   /** The rows that a GIN index finds; all, if that is no way to find them. */

@@ -1,4 +1,4 @@
-import type { Expression } from "#sql/bind/expression.ts";
+import type { Expression, SortKey } from "#sql/bind/expression.ts";
 import { mapColumns } from "#sql/bind/expression-walk.ts";
 import type { JoinPlan, ProjectPlan, QueryPlan } from "#sql/bind/query-plan.ts";
 import { isVolatile } from "#sql/bind/volatility.ts";
@@ -6,6 +6,8 @@ import { asCatalogLookup, isOfFewObjects, readsCatalog } from "./catalog-lookups
 import { indexMatches, useIndex } from "./choose-index.ts";
 import { chooseScan, costOfScans, fullDemand, type Demand } from "./choose-scan.ts";
 import { drivenJoin, planCost, readsLargeTable, type Replan } from "./driven-joins.ts";
+import { keysBelow } from "./elide-sorts.ts";
+import { withFirstMatches, type FirstRows } from "./first-matches.ts";
 import { isByWholeKeys } from "./estimate-keys.ts";
 import { cost, manyRowsMin } from "./read-cost.ts";
 import { allOf, conjunctsOf } from "./conjuncts.ts";
@@ -39,6 +41,8 @@ const mirrored: Partial<Record<JoinPlan["type"], JoinPlan["type"]>> = {
 export interface SideChooser {
   readonly choose: (side: QueryPlan, demand: Demand) => QueryPlan;
   readonly replan: Replan;
+  /** Only these of the join's rows are wanted. */
+  readonly first?: FirstRows | undefined;
 }
 
 /** Decides how a join finds the matches of a row: by hash, by key, by running its right side again, or by trying all. */
@@ -48,11 +52,14 @@ export function chooseJoin(
   demand: Demand,
   sides: SideChooser,
 ): QueryPlan {
-  const { choose } = sides;
+  const { choose, first } = sides;
   if (isBetterAsLeftJoin(written, estimator)) {
     const project = swapped({ ...written, type: "left" });
-    return { ...project, input: chooseJoin(project.input, estimator, demand, sides) };
+    const input = chooseJoin(project.input, estimator, demand, { ...sides, first: undefined });
+    return { ...project, input };
   }
+  const ofFirst = first && forFirstRows(written, first, { estimator, demand, choose });
+  if (ofFirst !== undefined) return ofFirst;
   const join = { ...written, left: choose(written.left, demand) };
   if (join.isLateral) return { ...join, right: choose(join.right, demand) };
   const whole: Demand = { ...demand, share: undefined };
@@ -91,6 +98,36 @@ export function chooseJoin(
   const fromTheRight =
     join.type === "inner" ? lookingLeft({ ...join, right }, estimator) : undefined;
   return fromTheRight ?? driven(right) ?? hashJoin({ ...join, right }, estimator, demand);
+}
+
+/** A lookup that takes only the first matches of each row, in either side. Undefined where that has no index, or does not pay. */
+function forFirstRows(
+  written: JoinPlan,
+  first: FirstRows,
+  given: Pick<SideChooser, "choose"> & {
+    readonly estimator: RowEstimator;
+    readonly demand: Demand;
+  },
+): QueryPlan | undefined {
+  const { estimator, demand, choose } = given;
+  const lookingRight = (join: JoinPlan, order: readonly SortKey[]): JoinPlan | undefined => {
+    const { keys, rest } = keysOf(join);
+    const lookup = lookupsOf(join, keys, rest)
+      .map((one) => withFirstMatches(one, { ...first, keys: order }, estimator))
+      .find((one) => one !== undefined);
+    if (lookup === undefined || join.right.kind !== "scan") return undefined;
+    if (!isLookupCheaper(join, lookup, estimator, demand)) return undefined;
+    const left = choose(join.left, demand);
+    const right = chooseScan(join.right, estimator, fullDemand);
+    return widened({ ...lookup, left }, { ...join, left, right }, estimator, demand);
+  };
+  if (written.isLateral) return undefined;
+  const straight = lookingRight(written, first.keys);
+  if (straight !== undefined || written.type !== "inner") return straight;
+  const project = swapped(written);
+  const order = keysBelow(project, first.keys);
+  const input = order && lookingRight(project.input, order);
+  return input && { ...project, input };
 }
 
 /** The right side is kept in memory; the other way round when the left is clearly smaller. */
@@ -332,9 +369,18 @@ function asLookup(
   keys: readonly JoinKey[],
   rest: readonly Expression[],
 ): JoinPlan | undefined {
-  if (join.type === "right" || join.type === "full") return undefined;
+  return lookupsOf(join, keys, rest, 1)[0];
+}
+
+/** The same through each index that serves, the best one first. */
+function lookupsOf(
+  join: JoinPlan,
+  keys: readonly JoinKey[],
+  rest: readonly Expression[],
+  countMax?: number,
+): readonly JoinPlan[] {
   const scan = join.right;
-  if (scan.kind !== "scan") return undefined;
+  if (join.type === "right" || join.type === "full" || scan.kind !== "scan") return [];
   const own = conjunctsOf(scan.filter).map((condition) => shiftOuter(condition, 1));
   const driven = new Map<Expression, JoinKey>();
   for (const key of keys) {
@@ -350,18 +396,17 @@ function asLookup(
   );
   const keyed = [...own, ...driven.keys()];
   // Lists of values stay in the filter: each would multiply the searches.
-  const match = indexMatches(
+  const matches = indexMatches(
     { ...scan, filter: allOf([...keyed, ...bounds.values()]) },
     { takesLists: false },
-  ).find(
+  ).filter(
     (candidate) =>
       candidate.equalityCount > 0 &&
       // Looking into every bucket for each row would cost too much.
       (candidate.isUnique || candidate.index.hashBuckets === undefined) &&
       [...driven.keys()].some((condition) => candidate.answered.has(condition)),
   );
-  if (match === undefined) return undefined;
-  return {
+  return matches.slice(0, countMax).map((match) => ({
     ...join,
     algorithm: "lookup",
     right: useIndex({ ...scan, filter: allOf(keyed) }, match),
@@ -369,7 +414,7 @@ function asLookup(
       rest.filter((one) => !bounds.has(one) || !match.answered.has(bounds.get(one))),
     ),
     keys: [],
-  };
+  }));
 }
 
 /** The conditions of a join that its right side can test by itself, each as that side sees it. */

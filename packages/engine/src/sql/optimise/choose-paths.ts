@@ -13,15 +13,18 @@ import type {
 } from "#sql/bind/query-plan.ts";
 import { openPatterns } from "./choose-index.ts";
 import { chooseJoin } from "./choose-join.ts";
-import { chooseScan, costOfScans, fullDemand, type Demand } from "./choose-scan.ts";
+import { chooseScan, costOfScans, fullDemand, savingMin, type Demand } from "./choose-scan.ts";
 import { provideOrder } from "./elide-sorts.ts";
 import { isByWholeKeys } from "./estimate-keys.ts";
 import type { RowEstimator } from "./estimate-rows.ts";
+import { findFirstOfJoin, type FirstRows } from "./first-matches.ts";
+import { readGroupHeads } from "./group-heads.ts";
 import { mergeProjects } from "./merge-projects.ts";
 import { isMinOrMax, readEnds } from "./min-max-by-index.ts";
 import { openIndexes, type OpenIndex } from "./open-indexes.ts";
 import { orderJoins } from "./order-joins.ts";
 import {
+  costOfMerging,
   filterInOrder,
   firstScan,
   presort,
@@ -87,6 +90,8 @@ class PathChooser {
   readonly #chosen = new Map<QueryPlan, { readonly demand: Demand; readonly plan: QueryPlan }>();
   /** Scans that have their index for the sake of an order. */
   readonly #settled = new Set<QueryPlan | undefined>();
+  /** Of the joins below the limits that are being planned. */
+  readonly #firstRows = new Map<QueryPlan, FirstRows>();
 
   /** Sides that it may still plan anew inside each other. */
   readonly #replansLeft: number;
@@ -116,6 +121,8 @@ class PathChooser {
         return chooseJoin(plan, this.#estimator, demand, {
           choose: (input, of) => this.choose(input, of),
           replan: (side, condition) => this.#replan(side, condition, demand),
+          // A plan that stops early is tried first, and needs its left side to stay where it is.
+          first: demand.share === undefined ? this.#firstRows.get(plan) : undefined,
         });
       case "lockRows": {
         const skips = plan.locks.some(({ conflict }) => conflict === "skip");
@@ -126,6 +133,9 @@ class PathChooser {
       case "limit":
       case "aggregate":
         return this.#once(plan, demand);
+      case "distinct":
+      case "filter":
+        return readGroupHeads(plan, { estimator: this.#estimator, demand }) ?? below({});
       case "sort":
         return this.#sort(plan, demand);
       case "window": {
@@ -199,15 +209,19 @@ class PathChooser {
   #cheapestSort(plan: SortPlan, demand: Demand): SortPlan {
     const { share } = demand;
     const pays = (sort: SortPlan) => sort.presortedCount === undefined || this.#pays(sort, demand);
-    const early = share && presort(plan, this.#estimator, (input) => this.choose(input, demand));
-    if (early !== undefined && pays(early)) return early;
+    const tried = share && presort(plan, this.#estimator, (input) => this.choose(input, demand));
+    const early = tried && pays(tried) ? tried : undefined;
+    const merging = early && costOfMerging(early, this.#estimator);
+    // A long list that many rows meet finds its first ones sooner as a filter, where an index has the order alone.
+    if (early !== undefined && (merging === undefined || merging <= savingMin)) return early;
     const whole = { ...plan, input: this.choose(plan.input, { ...demand, share: undefined }) };
-    const ordered = share && filterInOrder(plan, whole.input, this.#estimator, share());
-    if (ordered === undefined) return whole;
+    const wanted = share && { share: share(), costToBeat: merging ?? Infinity };
+    const ordered = wanted && filterInOrder(plan, whole.input, this.#estimator, wanted);
+    if (ordered === undefined) return early ?? whole;
     this.#settled.add(firstScan(ordered.input));
     // A join may have turned its sides round, and lost the order.
     const chosen = withFirstKeys(plan, this.choose(ordered.input, demand), this.#estimator);
-    return chosen !== undefined && pays(chosen) ? chosen : whole;
+    return chosen !== undefined && pays(chosen) ? chosen : (early ?? whole);
   }
 
   /** `plan` has no paths yet. `inOrder` gives it as the later rules would have it read. */
@@ -256,7 +270,12 @@ class PathChooser {
       Math.min(1, (estimator.wantedRows(plan) ?? Infinity) / estimator.rows(plan.input));
     const takesMany = !demand.isWriting && (estimator.count(plan.limit) ?? 0) >= manyRowsMin;
     const below = { ...demand, share: plan.limit && share, takesMany };
-    return { ...plan, input: this.choose(plan.input, below) };
+    const first = findFirstOfJoin(plan);
+    if (first !== undefined) this.#firstRows.set(first.join, first);
+    const input = this.choose(plan.input, below);
+    // The same join may stand elsewhere in the plan, too.
+    if (first !== undefined) this.#firstRows.delete(first.join);
+    return { ...plan, input };
   }
 
   #aggregate(plan: AggregatePlan, demand: Demand): QueryPlan {
@@ -264,6 +283,8 @@ class PathChooser {
       ...plan,
       input: this.choose(plan.input, { ...demand, share }),
     });
+    const heads = readGroupHeads(plan, { estimator: this.#estimator, demand: fullDemand });
+    if (heads !== undefined) return heads;
     if (!isMinOrMax(plan) || this.#options.readsAll === true || !this.#mayTry)
       return below(undefined);
     const share = (): number => 1 / this.#estimator.rows(plan.input);

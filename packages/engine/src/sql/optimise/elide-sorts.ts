@@ -1,19 +1,12 @@
-import { tieBreakerIds } from "#catalog/covered-columns.ts";
-import { hasNoNulls, indexesOf } from "#catalog/descriptor.ts";
 import type { Expression, SortKey } from "#sql/bind/expression.ts";
 import { sameExpression } from "#sql/bind/expression-walk.ts";
-import { answersAlone } from "#sql/bind/pinned-columns.ts";
 import { mapInputs } from "#sql/bind/plan-walk.ts";
-import type { LimitPlan, ProjectPlan, QueryPlan, ScanPlan } from "#sql/bind/query-plan.ts";
+import type { LimitPlan, ProjectPlan, QueryPlan } from "#sql/bind/query-plan.ts";
 import { isVolatile } from "#sql/bind/volatility.ts";
 import { givesRowsEarly, windowOrder } from "#sql/bind/window-reach.ts";
 import { hasSubquery } from "./expression-facts.ts";
-import { keyParts } from "./key-parts.ts";
+import { orderedScan } from "./index-order.ts";
 import { rowsTaken } from "./row-counts.ts";
-import { arrayLengthGuess } from "./selectivity.ts";
-import { indexMatches, useIndex } from "./choose-index.ts";
-import { sharedWidth } from "./estimate-keys.ts";
-import { isOrdered, type IndexMatch } from "./match-index.ts";
 
 /**
  * Removes sorts whose order an index already gives. Tells the remaining sorts how many rows are needed, and
@@ -109,7 +102,7 @@ export function provideOrder(
   if (keys.length === 0) return plan;
   switch (plan.kind) {
     case "scan":
-      return plan.givesNoOrder === true ? undefined : orderedScan(plan, keys, isLimited);
+      return orderedScan(plan, keys, isLimited);
     case "filter": {
       const input = provideOrder(plan.input, keys, isLimited);
       return input === undefined ? undefined : { ...plan, input };
@@ -159,90 +152,4 @@ export function keysBelow(
     below.push({ ...key, expression: source });
   }
   return below;
-}
-
-function orderedScan(
-  scan: ScanPlan,
-  keys: readonly SortKey[],
-  isLimited: boolean,
-): ScanPlan | undefined {
-  // The conditions that an index has answered already are not there to choose by any more.
-  if (scan.constraint !== undefined) {
-    const match = currentMatch(scan);
-    const reverse = match === undefined ? undefined : direction(scan, match, keys);
-    return reverse === undefined ? undefined : { ...scan, reverse };
-  }
-  const primaryId = scan.table.primaryIndex.id;
-  for (const match of indexMatches(scan)) {
-    const isChosen = match.index.id === scan.indexId;
-    // A partial index that was chosen for having few rows is worth a sort.
-    if (!isChosen && scan.indexId !== primaryId && !isLimited) continue;
-    const isPrimary = match.index.id === primaryId;
-    // Without a filter all rows would be sorted, which costs more than an index that has their columns.
-    const isEnough =
-      scan.filter === undefined && answersAlone(scan.table, match.index, scan.columnIds);
-    if (!isPrimary && !isChosen && !isLimited && !isEnough) continue;
-    const reverse = direction(scan, match, keys);
-    if (reverse === undefined) continue;
-    const ordered = { ...useIndex(scan, match), reverse };
-    return match.index.hashBuckets === undefined ? ordered : { ...ordered, mergesBuckets: true };
-  }
-  return undefined;
-}
-
-/** The index that the scan uses, as a match. */
-function currentMatch(scan: ScanPlan): IndexMatch | undefined {
-  const index = indexesOf(scan.table).find(({ id }) => id === scan.indexId);
-  if (index === undefined || scan.constraint === undefined) return undefined;
-  if (index.method === "gin") return undefined;
-  const { points, equalities, lower, upper, anyOf, alternatives: several } = scan.constraint;
-  const alternatives = anyOf === undefined ? ((points ?? several)?.length ?? 1) : arrayLengthGuess;
-  const equalityCount = (points?.[0] ?? equalities).length + (anyOf === undefined ? 0 : 1);
-  return {
-    index,
-    answered: new Set(),
-    constraint: scan.constraint,
-    equalityCount,
-    hasRange: lower !== undefined || upper !== undefined,
-    isUnique: index.unique && equalityCount === index.columnIds.length,
-    alternatives,
-  };
-}
-
-/** Whether the index gives the order read backwards (true) or forwards (false); undefined when neither. */
-function direction(
-  scan: ScanPlan,
-  match: IndexMatch,
-  keys: readonly SortKey[],
-): boolean | undefined {
-  if (match.isUnique && match.alternatives === 1) return false;
-  if (!match.isUnique && !isOrdered(match.index)) return undefined;
-  const { columnIds } = match.index;
-  const sortedIds = [...columnIds, ...tieBreakerIds(scan.table, match.index)];
-  // Columns that differ between the searches are not fixed; the whole still comes in key order.
-  const fixed = new Set(match.constraint && columnIds.slice(0, sharedWidth(match.constraint)));
-  let next = fixed.size;
-  let reverse: boolean | undefined;
-  const parts = keyParts(scan, match.index);
-  for (const key of keys) {
-    const columnId = parts.idOf(key.expression);
-    if (columnId === undefined) return undefined;
-    if (fixed.has(columnId)) continue;
-    // Every column of a unique index decides the order already.
-    if (next === columnIds.length && match.index.unique && areAllNotNull(scan, columnIds)) break;
-    if (columnId !== sortedIds[next]) return undefined;
-    const stored = match.index.storesOrder === true ? match.index.columnOrders?.[next] : undefined;
-    const isBackward = key.descending !== (stored?.descending ?? false);
-    // Read backwards, an index has its nulls at the other end.
-    const hasNullsFirst = isBackward !== (stored?.nullsFirst ?? false);
-    if (key.nullsFirst !== hasNullsFirst && !areAllNotNull(scan, [columnId])) return undefined;
-    if (reverse !== undefined && reverse !== isBackward) return undefined;
-    reverse = isBackward;
-    next++;
-  }
-  return reverse ?? false;
-}
-
-function areAllNotNull(scan: ScanPlan, columnIds: readonly number[]): boolean {
-  return columnIds.every((id) => hasNoNulls(scan.table.columns.find((column) => column.id === id)));
 }

@@ -51,8 +51,12 @@ export function isByWholeKeys(scan: ScanPlan): boolean {
   const { constraint } = scan;
   if (constraint === undefined) return false;
   const { unique, columnIds } = indexOf(scan);
-  const { length } = constraint.points?.[0] ?? constraint.equalities;
-  return unique && length + (constraint.anyOf === undefined ? 0 : 1) === columnIds.length;
+  return unique && searchedWidth(constraint) === columnIds.length;
+}
+
+/** For how many leading columns each search has a value. */
+export function searchedWidth({ points, equalities, anyOf }: KeyConstraint): number {
+  return (points?.[0] ?? equalities).length + (anyOf === undefined ? 0 : 1);
 }
 
 /** Whether a condition of the scan's filter has narrowed its keys already, and so leaves nearly all that is read. */

@@ -152,7 +152,7 @@ export class RowEstimator {
   #estimate(plan: QueryPlan): number {
     switch (plan.kind) {
       case "scan":
-        return this.#scanRows(plan);
+        return this.#scanRows(plan) * (plan.groupHeads?.expected.share ?? 1);
       case "virtualScan":
         return guess.virtualRows * this.#selectivity(plan.filter, plan);
       case "values":

@@ -227,7 +227,7 @@ const queries = [
     "day < team + 88 AND day > 5 AND p.id > u.id",
     "p.id > u.id * 40",
     "day >= u.id::numeric / 2",
-    "team <> 1 AND day > 90 / (team - 1)",
+    "team <> 1 AND day > 90 / nullif(team - 1, 0)",
   ].flatMap((bound) => [
     `SELECT u.id, p.id FROM users u LEFT JOIN posts p ON user_id = u.id AND ${bound} WHERE u.id < 50`,
     `SELECT id FROM users u WHERE id < 50 AND NOT EXISTS (SELECT FROM posts p WHERE user_id = u.id AND ${bound})`,

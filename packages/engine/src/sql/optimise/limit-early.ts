@@ -19,8 +19,9 @@ export function limitEarly(plan: QueryPlan): QueryPlan {
   const mapped = mapInputs(plan, limitEarly);
   if (mapped.kind === "filter" && mapped.input.kind === "window") {
     const window = mapped.input;
-    const [last] = conjunctsOf(mapped.condition).flatMap((one) => lastRowNumber(one, window) ?? []);
-    return last === undefined ? mapped : { ...mapped, input: limited(window, rowCount(last)) };
+    const last =
+      window.partitionBy.length > 0 ? undefined : lastRowNumber(mapped.condition, window);
+    return last === undefined ? mapped : { ...mapped, input: limited(window, last) };
   }
   if (mapped.kind !== "limit") return mapped;
   const count = rowsTaken(mapped);
@@ -29,9 +30,13 @@ export function limitEarly(plan: QueryPlan): QueryPlan {
   return input === mapped.input ? mapped : { ...mapped, input };
 }
 
-/** Of `row_number() OVER (ORDER BY a) <= 10`, the 10. */
-function lastRowNumber(condition: Expression, window: WindowPlan): Expression | undefined {
-  if (window.partitionBy.length > 0) return undefined;
+/** Of a filter with `row_number() OVER (ORDER BY a) <= 10`, the 10. */
+export function lastRowNumber(filter: Expression, window: WindowPlan): Expression | undefined {
+  const [last] = conjunctsOf(filter).flatMap((one) => rowNumberBound(one, window) ?? []);
+  return last && rowCount(last);
+}
+
+function rowNumberBound(condition: Expression, window: WindowPlan): Expression | undefined {
   if (condition.kind !== "call" || condition.syntax !== "operator") return undefined;
   const { name } = condition.fn;
   const [left, right] = condition.args;

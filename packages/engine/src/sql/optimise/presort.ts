@@ -18,7 +18,7 @@ import { costOfScans } from "./choose-scan.ts";
 import { keysBelow, provideOrder } from "./elide-sorts.ts";
 import type { RowEstimator } from "./estimate-rows.ts";
 import { hasSubquery } from "./expression-facts.ts";
-import { manyRowsMin, readCost } from "./read-cost.ts";
+import { cost, manyRowsMin, readCost } from "./read-cost.ts";
 
 /** With fewer values of the keys that an index has in order, the rows of one value cost as much as all of the table. */
 const valuesMin = 25;
@@ -54,7 +54,7 @@ export function filterInOrder(
   sort: SortPlan,
   chosen: QueryPlan,
   estimator: RowEstimator,
-  share: number,
+  { share, costToBeat }: { readonly share: number; readonly costToBeat: number },
 ): SortPlan | undefined {
   const early = firstScan(sort.input) && withFirstKeys(sort, sort.input, estimator);
   const ordered = early?.input;
@@ -66,7 +66,15 @@ export function filterInOrder(
   // Under a limit, a table is read in columns only forwards, and not from its start.
   const allCost = Math.max(all.cost, all.rows);
   const isSafe = allCost <= worstCaseFactorMax * sorting.cost;
-  return isSafe && allCost * share * gainFactorMin < sorting.cost ? early : undefined;
+  const costMax = Math.min(sorting.cost / gainFactorMin, costToBeat);
+  return isSafe && allCost * share < costMax ? early : undefined;
+}
+
+/** What the first rows cost at least where the sort would merge searches for them; undefined if it would not. */
+export function costOfMerging(sort: SortPlan, estimator: RowEstimator): number | undefined {
+  const ordered = provideOrder(sort.input, sort.keys.slice(0, sort.presortedCount), true);
+  const scan = ordered && firstScan(ordered);
+  return scan?.mergedFrom === undefined ? undefined : estimator.keys(scan).searches * cost.search;
 }
 
 /** The sort over this input in the order of all its keys, or of as many first ones as can be had. */

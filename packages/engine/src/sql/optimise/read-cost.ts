@@ -18,6 +18,8 @@ export const cost = {
   columnProbe: 0.05,
   /** A row of which a hash join keeps only the key, if that is new. */
   keptKey: 0.5,
+  /** A row that is sorted. */
+  sorted: 2,
 } as const;
 
 /**
@@ -43,7 +45,7 @@ export function readCost(scan: ScanPlan, estimator: RowEstimator): ReadCost | un
   const all = estimator.tableRows(table);
   if (all === undefined) return undefined;
   const isPrimary = scan.indexId === table.primaryIndex.id;
-  if (isPrimary && scan.constraint === undefined) {
+  if (isPrimary && scan.constraint === undefined && scan.groupHeads === undefined) {
     const wholeCost = cost.search + Math.max(all, tableRowsMin) * cost.wholeRow;
     return { cost: wholeCost, rows: all, isKnown: true };
   }
@@ -53,6 +55,12 @@ export function readCost(scan: ScanPlan, estimator: RowEstimator): ReadCost | un
   if (isByWholeKeys(scan)) {
     return { cost: searches * (cost.fetch + fetchCost), rows: searches, isKnown: true };
   }
-  const rows = all * share;
-  return { cost: searches * cost.search + rows * (1 + fetchCost), rows, isKnown };
+  const heads = scan.groupHeads?.expected;
+  const rows = all * share * (heads?.share ?? 1);
+  // Small groups are read through instead.
+  const jumps = Math.min(
+    all * share,
+    Math.max(0, (heads?.groupCount ?? 0) - searches) * cost.search,
+  );
+  return { cost: searches * cost.search + jumps + rows * (1 + fetchCost), rows, isKnown };
 }

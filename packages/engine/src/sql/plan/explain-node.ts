@@ -9,10 +9,11 @@ import { sameExpression, someExpression } from "#sql/bind/expression-walk.ts";
 import { indexOperandText } from "#sql/bind/index-text.ts";
 import { answersAlone } from "#sql/bind/pinned-columns.ts";
 import { inputsOf, mapOwnExpressions } from "#sql/bind/plan-walk.ts";
-import type { JoinPlan, KeyBound, QueryPlan, ScanPlan, TermSearch } from "#sql/bind/query-plan.ts";
+import type { JoinPlan, QueryPlan, ScanPlan, TermSearch } from "#sql/bind/query-plan.ts";
 import type { ExplainOptions } from "#sql/bind/statement.ts";
 import { windowOrder } from "#sql/bind/window-reach.ts";
 import { quoteIdentifier } from "#sql/types/object-names.ts";
+import { scanDetails } from "./explain-scan.ts";
 
 /**
  * One line of EXPLAIN with what hangs below it. Projections and filters are shown at the node
@@ -326,22 +327,14 @@ class PlanDescriber {
     const index = indexesOf(table).find((one) => one.id === plan.indexId);
     const isPrimary = plan.indexId === table.primaryIndex.id;
     const isSequential =
-      isPrimary && constraint === undefined && !plan.reverse && plan.mergesBuckets !== true;
+      isPrimary &&
+      (constraint ?? plan.groupHeads) === undefined &&
+      !plan.reverse &&
+      plan.mergesBuckets !== true;
     if (index !== undefined && constraint?.terms !== undefined) {
       return this.#termScan(plan, { index, on, terms: constraint.terms });
     }
-    const details: ExplainDetail[] = [];
-    const condition = this.#indexCondition(plan, index);
-    if (condition !== undefined) details.push({ name: "Index Cond", value: condition });
-    if (plan.filter !== undefined) {
-      details.push({ name: "Filter", value: this.#show(plan.filter) });
-    }
-    if (index?.hashBuckets !== undefined && !isSequential) {
-      details.push({
-        name: "Buckets",
-        value: bucketsRead(plan, index.columnIds, index.hashBuckets),
-      });
-    }
+    const details = scanDetails(plan, isSequential ? undefined : index, (one) => this.#show(one));
     const facts = { "Relation Name": table.name, Alias: plan.alias };
     if (isSequential) {
       return this.#make(plan, "Seq Scan", `Seq Scan on ${on}`, [], { details, facts });
@@ -401,54 +394,6 @@ class PlanDescriber {
       facts: { "Index Name": index.name },
     };
     return { ...top, children: [{ label: undefined, node: below }, ...top.children] };
-  }
-
-  #indexCondition(plan: ScanPlan, index: IndexDescriptor | undefined): string | undefined {
-    const { constraint } = plan;
-    if (constraint === undefined || index === undefined) return undefined;
-    if (constraint.alternatives !== undefined) {
-      const each = constraint.alternatives.map((one) =>
-        this.#indexCondition({ ...plan, constraint: one }, index),
-      );
-      return `(${each.join(" OR ")})`;
-    }
-    const { length: width } = index.columnIds;
-    const column = (position: number): string =>
-      position < width
-        ? indexOperandText(plan.table, index, position)
-        : indexOperandText(plan.table, plan.table.primaryIndex, position - width);
-    const equal = (values: readonly Expression[]): string[] =>
-      values.map((value, position) => `(${column(position)} = ${this.#show(value)})`);
-    const parts: string[] = [];
-    if (constraint.points !== undefined) {
-      const { points, lower, upper, anyOf, isNull } = constraint;
-      if (points[0]?.length === 1) {
-        const values = points.flat().map((value) => this.#show(value));
-        parts.push(`(${column(0)} = ANY (ARRAY[${values.join(", ")}]))`);
-      } else {
-        const any = points.map((point) => `(${equal(point).join(" AND ")})`).join(" OR ");
-        parts.push((lower ?? upper ?? anyOf ?? isNull) === undefined ? any : `(${any})`);
-      }
-    } else parts.push(...equal(constraint.equalities));
-    if (constraint.anyOf !== undefined) {
-      const { length } = constraint.points?.[0] ?? constraint.equalities;
-      parts.push(`(${column(length)} = ANY (${this.#show(constraint.anyOf)}))`);
-    }
-    const arrayWidth = constraint.anyOf === undefined ? 0 : 1;
-    const fixed = (constraint.points?.[0] ?? constraint.equalities).length + arrayWidth;
-    const bound = ({ values, inclusive }: KeyBound, side: string, place = fixed): void => {
-      const operator = (side === "lower" ? ">" : "<") + (inclusive ? "=" : "");
-      const together = (texts: readonly string[]): string =>
-        texts.length > 1 ? `ROW(${texts.join(", ")})` : texts.join("");
-      const columns = together(values.map((_, position) => column(place + position)));
-      parts.push(`(${columns} ${operator} ${together(values.map((value) => this.#show(value)))})`);
-    };
-    const { lower, upper, further = [], isNull } = constraint;
-    if (isNull === true) parts.push(`(${column(fixed)} IS NULL)`);
-    if (lower !== undefined) bound(lower, "lower");
-    if (upper !== undefined) bound(upper, "upper");
-    for (const one of further) bound(one, one.side, one.place);
-    return parts.length === 1 ? parts[0] : `(${parts.join(" AND ")})`;
   }
 
   #join(plan: JoinPlan): ExplainNode {
@@ -574,15 +519,4 @@ function relation(name: string, alias: string, schema?: string): string {
       ? quoteIdentifier(name)
       : `${quoteIdentifier(schema)}.${quoteIdentifier(name)}`;
   return alias === name ? qualified : `${qualified} ${quoteIdentifier(alias)}`;
-}
-
-/** Of a key USING HASH: a whole key says its bucket, anything less is looked for in each. */
-function bucketsRead(
-  { constraint }: ScanPlan,
-  columnIds: readonly number[],
-  buckets: number,
-): string {
-  const fixed = constraint?.points?.[0] ?? constraint?.equalities ?? [];
-  const isWhole = fixed.length + (constraint?.anyOf === undefined ? 0 : 1) === columnIds.length;
-  return isWhole ? `one of ${buckets} per key` : `all ${buckets}, merged`;
 }

@@ -3,7 +3,7 @@ import { expect, test } from "vitest";
 import { compareBytes } from "#base/bytes.ts";
 import type { Span } from "#base/ids.ts";
 import type { KeyValue, ScanChunk, ScanOptions } from "#kv/api.ts";
-import { mergeBuckets } from "./merge-buckets.ts";
+import { mergeSearches } from "./merge-searches.ts";
 
 const value = new Uint8Array(0);
 
@@ -49,8 +49,9 @@ test("entries come in the order of their columns, whatever their buckets and chu
         ]);
         const given: (number | undefined)[] = [];
         const scan = scanOf(keys, chunkRows);
-        for await (const some of mergeBuckets(buckets, {
-          columnsAt: 1,
+        for await (const some of mergeSearches(buckets, {
+          comparedFrom: () => 1,
+          pace: () => undefined,
           reverse,
           rowsWanted,
           scan,

@@ -1,0 +1,76 @@
+/*
+ * The 20 newest posts of the authors that a user follows are among the 20 newest of each author. So under a sort and a limit, a
+ * lookup join may take only the first matches of each left row.
+ */
+
+import type { Expression, SortKey } from "#sql/bind/expression.ts";
+import { mapColumns } from "#sql/bind/expression-walk.ts";
+import type { JoinPlan, LimitPlan, QueryPlan } from "#sql/bind/query-plan.ts";
+import { isVolatile } from "#sql/bind/volatility.ts";
+import { keysBelow } from "./elide-sorts.ts";
+import type { RowEstimator } from "./estimate-rows.ts";
+import { hasSubquery, readsOnly } from "./expression-facts.ts";
+import { withGroupHeads } from "./group-heads.ts";
+import { isFixed, rowCount, rowsTaken } from "./row-counts.ts";
+
+/** Only the first `count` rows of the join, in the order of `keys`, bear on the result. */
+export interface FirstRows {
+  readonly join: JoinPlan;
+  readonly keys: readonly SortKey[];
+  readonly count: Expression;
+}
+
+export function findFirstOfJoin(limit: LimitPlan): FirstRows | undefined {
+  const count = rowsTaken(limit);
+  let sort = limit.input;
+  while (sort.kind === "project") sort = sort.input;
+  if (count === undefined || !isFixed(count) || sort.kind !== "sort") return undefined;
+  const found = joinBelow(sort.input, sort.keys);
+  return found && { ...found, count: rowCount(count) };
+}
+
+function joinBelow(
+  plan: QueryPlan,
+  keys: readonly SortKey[],
+): Omit<FirstRows, "count"> | undefined {
+  if (keys.some(({ expression }) => isVolatile(expression) || hasSubquery(expression))) {
+    return undefined;
+  }
+  if (plan.kind === "project") {
+    const below = plan.expressions.some(isVolatile) ? undefined : keysBelow(plan, keys);
+    return below && joinBelow(plan.input, below);
+  }
+  if (plan.kind !== "join") return undefined;
+  // A left join keeps each of its left rows.
+  return plan.type === "left" && keys.every((key) => isOfLeft(key, plan))
+    ? joinBelow(plan.left, keys)
+    : { join: plan, keys };
+}
+
+function isOfLeft({ expression }: SortKey, { left }: JoinPlan): boolean {
+  return readsOnly(expression, (slot) => slot < left.columns.length);
+}
+
+/** Undefined unless the lookup's index has the matches in that order, and they are many. */
+export function withFirstMatches(
+  lookup: JoinPlan,
+  { keys, count }: FirstRows,
+  estimator: RowEstimator,
+): JoinPlan | undefined {
+  const { type, right, condition } = lookup;
+  if ((type !== "inner" && type !== "left") || right.kind !== "scan") return undefined;
+  if (condition !== undefined || (right.filter && isVolatile(right.filter))) return undefined;
+  const width = lookup.left.columns.length;
+  // The matches of one left row do not differ in its columns.
+  const own = keys.filter((key) => !isOfLeft(key, lookup));
+  const isOfRight = ({ expression }: SortKey) => readsOnly(expression, (slot) => slot >= width);
+  if (own.length === 0 || !own.every(isOfRight)) return undefined;
+  const overScan = own.map((key) => ({
+    ...key,
+    expression: mapColumns(key.expression, ({ slot, expression }) =>
+      expression.kind === "column" ? { ...expression, slot: slot - width } : undefined,
+    ),
+  }));
+  const heads = withGroupHeads(right, { on: [], keys: overScan, count }, estimator);
+  return heads && { ...lookup, right: heads };
+}

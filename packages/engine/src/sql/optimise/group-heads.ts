@@ -1,0 +1,190 @@
+/*
+ * The latest reading of each device is the first entry of each device in an index on both. Where the nodes above want no more than
+ * the first rows of each group, a scan may jump from group to group. Those nodes stay as they are, and get fewer rows.
+ */
+
+import type { AggregateCall, Expression, SortKey } from "#sql/bind/expression.ts";
+import { slotOf } from "#sql/bind/plan-steps.ts";
+import type {
+  AggregatePlan,
+  DistinctPlan,
+  FilterPlan,
+  QueryPlan,
+  ScanPlan,
+} from "#sql/bind/query-plan.ts";
+import { int8Type } from "#sql/bind/type-ref.ts";
+import { isVolatile } from "#sql/bind/volatility.ts";
+import { indexMatches, useIndex } from "./choose-index.ts";
+import { chooseScan, costOfScans, fullDemand, savingMin, type Demand } from "./choose-scan.ts";
+import { keysBelow } from "./elide-sorts.ts";
+import { indexOf, searchedWidth, sharedWidth } from "./estimate-keys.ts";
+import type { RowEstimator } from "./estimate-rows.ts";
+import { conditionsBeyond } from "./index-conditions.ts";
+import { canPassColumns, directionOf, hasPlainSearches } from "./index-order.ts";
+import { keyParts } from "./key-parts.ts";
+import { lastRowNumber } from "./limit-early.ts";
+import { cost, manyRowsMin, readCost } from "./read-cost.ts";
+import { append } from "./split-alternatives.ts";
+
+/** Of the rows with equal values of `on`, only the first `count` in the order of `keys` bear on the result. */
+export interface WantedHeads {
+  readonly on: readonly Expression[];
+  readonly keys: readonly SortKey[];
+  /** The same wherever in the statement it is computed. Null: all. */
+  readonly count: Expression;
+}
+
+/** For a count that is a parameter. */
+const countGuess = 10;
+const gainFactorMin = 2;
+/** The rows that pass a filter may all lie at the far ends of their groups, and statistics cannot tell. */
+const worstCaseFactorMax = 4;
+
+const one: Expression = { kind: "constant", value: 1n, result: int8Type };
+
+interface Choosing {
+  readonly estimator: RowEstimator;
+  readonly demand: Demand;
+}
+
+/** The node over scans of the first rows of each group, with all their paths; undefined where no index makes that much cheaper. */
+export function readGroupHeads(
+  plan: DistinctPlan | AggregatePlan | FilterPlan,
+  choosing: Choosing,
+): QueryPlan | undefined {
+  const { input } = plan;
+  const over = (
+    below: QueryPlan,
+    wanted: readonly WantedHeads[] | undefined,
+    isSorted: boolean,
+  ): QueryPlan | undefined => wanted && headsOf(below, wanted, isSorted, choosing);
+  if (plan.kind === "filter") {
+    if (input.kind !== "window" || input.partitionBy.length === 0) return undefined;
+    const count = lastRowNumber(plan.condition, input);
+    // Other calls may look at the rows behind their own.
+    const looksBack = input.calls.every(({ fn }) => fn.kind === "window" && fn.reads === "place");
+    if (count === undefined || !looksBack) return undefined;
+    const heads = over(input.input, [{ on: input.partitionBy, keys: input.orderBy, count }], true);
+    return heads && { ...plan, input: { ...input, input: heads } };
+  }
+  if (plan.kind === "distinct" && plan.on !== undefined) {
+    if (input.kind !== "sort") return undefined;
+    const heads = over(input.input, [{ on: plan.on, keys: input.keys, count: one }], true);
+    return heads && { ...plan, input: { ...input, input: heads } };
+  }
+  const wanted =
+    plan.kind === "aggregate"
+      ? headsForAggregate(plan)
+      : [{ on: input.columns.map(slotOf), keys: [], count: one }];
+  const heads = over(input, wanted, false);
+  return heads && { ...plan, input: heads };
+}
+
+/** One end of each group for the least value, and the other for the greatest. Each is a row of the input, so none spoils another call's result. */
+function headsForAggregate(plan: AggregatePlan): readonly WantedHeads[] | undefined {
+  const { groups: on, aggregates } = plan;
+  if (on.length === 0 || plan.groupingSets !== undefined) return undefined;
+  if (aggregates.length === 0) return [{ on, keys: [], count: one }];
+  const keys = aggregates.flatMap((call) => keyOfEnd(call) ?? []);
+  return keys.length === aggregates.length && keys.length <= 2
+    ? keys.map((key) => ({ on, keys: [key], count: one }))
+    : undefined;
+}
+
+function keyOfEnd({ fn, args: [expression], filter }: AggregateCall): SortKey | undefined {
+  if (expression === undefined || filter !== undefined) return undefined;
+  if (fn.name !== "min" && fn.name !== "max") return undefined;
+  return { expression, descending: fn.name === "max", nullsFirst: false };
+}
+
+/** `isSorted`: the rows go to a sort; otherwise to a hash table, for which a whole table stays in its columns. */
+function headsOf(
+  plan: QueryPlan,
+  wanted: readonly WantedHeads[],
+  isSorted: boolean,
+  choosing: Choosing,
+): QueryPlan | undefined {
+  if (plan.kind === "project") {
+    if (plan.expressions.some(isVolatile)) return undefined;
+    const below = wanted.flatMap(({ on, keys, count }) => {
+      const [onBelow, inOrder] = [keysBelow(plan, on.map(ascending)), keysBelow(plan, keys)];
+      if (onBelow === undefined || inOrder === undefined) return [];
+      return { on: onBelow.map(({ expression }) => expression), keys: inOrder, count };
+    });
+    const input = below.length === wanted.length && headsOf(plan.input, below, isSorted, choosing);
+    return input === false || input === undefined ? undefined : { ...plan, input };
+  }
+  if (plan.kind !== "scan" || plan.constraint !== undefined) return undefined;
+  if (plan.filter !== undefined && isVolatile(plan.filter)) return undefined;
+  const { estimator, demand } = choosing;
+  const scans = wanted.flatMap((heads) => cheapestHeads(plan, heads, estimator) ?? []);
+  const all = scans.length === wanted.length ? costOfAll(plan, isSorted, estimator) : undefined;
+  if (all === undefined) return undefined;
+  const costOf = (scan: ScanPlan): number => readCost(scan, estimator)?.cost ?? Infinity;
+  const isSafe = (scan: ScanPlan): boolean =>
+    keepsAll(scan) || costOf({ ...scan, groupHeads: undefined }) <= worstCaseFactorMax * all;
+  const expected = scans.reduce((sum, scan) => sum + costOf(scan), 0);
+  const pays = expected * gainFactorMin + savingMin < all * (demand.share?.() ?? 1);
+  const branches: readonly QueryPlan[] = scans;
+  return pays && scans.every(isSafe) ? branches.reduce(append) : undefined;
+}
+
+function ascending(expression: Expression): SortKey {
+  return { expression, descending: false, nullsFirst: false };
+}
+
+/** Of reading all rows in the best way, and of what is done with them. Undefined if they are few. */
+function costOfAll(scan: ScanPlan, isSorted: boolean, estimator: RowEstimator): number | undefined {
+  const chosen = chooseScan(scan, estimator, fullDemand);
+  const read = costOfScans(chosen, estimator);
+  if (read === undefined || read.rows < manyRowsMin) return undefined;
+  if (isSorted) return read.cost + estimator.rows(chosen) * cost.sorted;
+  return chosen === scan ? 2 * read.rows * cost.columnProbe : read.cost;
+}
+
+function cheapestHeads(
+  scan: ScanPlan,
+  wanted: WantedHeads,
+  estimator: RowEstimator,
+): ScanPlan | undefined {
+  return indexMatches(scan)
+    .flatMap((match) => withGroupHeads(useIndex(scan, match), wanted, estimator) ?? [])
+    .map((plan) => ({ plan, cost: readCost(plan, estimator)?.cost ?? Infinity }))
+    .toSorted((left, right) => left.cost - right.cost)[0]?.plan;
+}
+
+/**
+ * The scan, which has its index, told which rows are enough. Undefined if that index does not have them first, or if they are most
+ * of its entries. Each search has groups of its own: the first rows of a larger group are among theirs.
+ */
+export function withGroupHeads(
+  scan: ScanPlan,
+  { on, keys, count }: WantedHeads,
+  estimator: RowEstimator,
+): ScanPlan | undefined {
+  if (!hasPlainSearches(scan)) return undefined;
+  const { constraint = { equalities: [] } } = scan;
+  const index = indexOf(scan);
+  const parts = keyParts(scan, index);
+  const places = on.map((one) => index.columnIds.indexOf(parts.idOf(one) ?? NaN));
+  const searched = searchedWidth(constraint);
+  const width = searched + new Set(places.filter((place) => place >= searched)).size;
+  if (places.some((place) => place < 0 || place >= width)) return undefined;
+  const reverse = directionOf(scan, keys, width);
+  if (reverse === undefined || (width > searched && !canPassColumns(scan, width))) return undefined;
+  if (estimator.tableRows(scan.table) === undefined) return undefined;
+  const { searches } = estimator.keys(scan);
+  const values = estimator.rows({ kind: "distinct", input: scan, on, columns: scan.columns });
+  const isSearchGrouped = [...index.columnIds.keys()]
+    .slice(sharedWidth(constraint), searched)
+    .every((place) => places.includes(place));
+  const groupCount = width === searched ? searches : values * (isSearchGrouped ? 1 : searches);
+  const share = (groupCount * (estimator.count(count) ?? countGuess)) / estimator.rows(scan);
+  if (share * gainFactorMin > 1) return undefined;
+  return { ...scan, reverse, groupHeads: { width, count, expected: { groupCount, share } } };
+}
+
+/** Whether the scan will have no filter, once what its partial index implies is gone. */
+function keepsAll(scan: ScanPlan): boolean {
+  return conditionsBeyond(scan, indexOf(scan)).length === 0;
+}
