@@ -41,6 +41,22 @@ const pages: Readonly<Record<string, (number: number) => pg.QueryConfig>> = {
     text: "SELECT * FROM tasks WHERE state = 'open' AND due > $1 ORDER BY due, title LIMIT 20",
     values: [number % 100],
   }),
+  "the newest 20 rows of five tenants": (number) => ({
+    name: "feed",
+    text: "SELECT * FROM tasks WHERE tenant = ANY ($1) ORDER BY created_at DESC LIMIT 20",
+    values: [[0, 1, 2, 3, 4].map((at) => (number + 37 * at) % tenantCount)],
+  }),
+  "the newest row of each of 20 tenants": (number) => ({
+    name: "latest",
+    text: `SELECT DISTINCT ON (tenant) * FROM tasks WHERE tenant BETWEEN $1 AND $1 + 19
+      ORDER BY tenant, created_at DESC`,
+    values: [number % (tenantCount - 20)],
+  }),
+  "a row by the second column of an index": (number) => ({
+    name: "token",
+    text: "SELECT * FROM tasks WHERE token = md5($1)::uuid",
+    values: [number],
+  }),
 };
 
 /** In the order of the figures of `pagesMs`. */
@@ -55,6 +71,7 @@ export async function seedTasks(target: Target): Promise<void> {
         revision int, token uuid, budget numeric(12, 2), created_at timestamptz)`,
       "CREATE INDEX ON tasks (tenant, created_at DESC)",
       "CREATE INDEX ON tasks (revision)",
+      "CREATE INDEX ON tasks (state, token)",
       "CREATE INDEX ON tasks (due) WHERE state = 'open'",
       `INSERT INTO projects SELECT g, 'project ' || g FROM generate_series(0, ${projectCount - 1}) g`,
       `INSERT INTO tasks SELECT g, g % ${tenantCount}, g % ${projectCount}, 'the task with the number ' || g,

@@ -23,6 +23,16 @@ export function tieBreakerIds(table: TableDescriptor, index: IndexDescriptor): r
   return index.id === id || hashBuckets !== undefined || storesOrder === true ? [] : columnIds;
 }
 
+/** An index whose keys are what those of this one have behind so many columns. */
+export function indexBehind(index: IndexDescriptor, width: number): IndexDescriptor {
+  return {
+    ...index,
+    unique: false,
+    columnIds: index.columnIds.slice(width),
+    columnOrders: index.columnOrders?.slice(width),
+  };
+}
+
 /**
  * The first columns of an index, as far as its keys give their values back as they were written. That ends at an expression, and at a
  * type like numeric, whose keys do not tell 1.5 from 1.50. A primary key with an order of its own is not read back.

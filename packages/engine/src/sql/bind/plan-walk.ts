@@ -8,6 +8,7 @@ import type {
   ModifyPlan,
   OnConflict,
   QueryPlan,
+  Skipping,
 } from "./query-plan.ts";
 
 /**
@@ -149,15 +150,13 @@ export function mapOwnExpressions(
         plan.constraint === undefined ? undefined : mapConstraint(plan.constraint, map);
       const filter = mapOptional(plan.filter);
       const limitHint = mapOptional(plan.limitHint);
-      const heads = plan.groupHeads;
-      const count = mapOptional(heads?.count);
-      const groupHeads = heads && count && count !== heads.count ? { ...heads, count } : heads;
+      const skipping = plan.skipping && mapSkipping(plan.skipping, map);
       return constraint === plan.constraint &&
         filter === plan.filter &&
         limitHint === plan.limitHint &&
-        groupHeads === heads
+        skipping === plan.skipping
         ? plan
-        : { ...plan, constraint, filter, limitHint, groupHeads };
+        : { ...plan, constraint, filter, limitHint, skipping };
     }
     case "virtualScan": {
       const filter = mapOptional(plan.filter);
@@ -303,6 +302,14 @@ function mapFrameBound(bound: FrameBound, map: (expression: Expression) => Expre
   if (bound.kind !== "preceding" && bound.kind !== "following") return bound;
   const offset = map(bound.offset);
   return offset === bound.offset ? bound : { ...bound, offset };
+}
+
+function mapSkipping(skipping: Skipping, map: (expression: Expression) => Expression): Skipping {
+  const count = skipping.count && map(skipping.count);
+  const within = skipping.within && mapConstraint(skipping.within, map);
+  return count === skipping.count && within === skipping.within
+    ? skipping
+    : { ...skipping, count, within };
 }
 
 function mapConstraint(

@@ -98,13 +98,26 @@ export interface TermSearch {
   readonly condition: Expression;
 }
 
-/** Of the rows that pass a scan's filter and have equal values in the first columns of its index, only the first ones matter. It may give more. */
-export interface GroupHeads {
+/** For how many leading columns each search has a value. */
+export function searchedWidth(constraint: KeyConstraint | undefined): number {
+  if (constraint === undefined) return 0;
+  const { points, equalities, anyOf } = constraint;
+  return (points?.[0] ?? equalities).length + (anyOf === undefined ? 0 : 1);
+}
+
+/**
+ * What a scan may leave out of each group of entries with equal values in the first columns of its index.
+ *
+ * Invariant: the query has the same result if the scan leaves out nothing.
+ */
+export interface Skipping {
   /** The number of those columns. They include all for which a search has a value. */
   readonly width: number;
-  /** Rows of each group, in the direction of the scan. It reads no row; null: all. */
-  readonly count: Expression;
-  /** The optimiser's estimate of the groups, and of the share of the entries that is needed. */
+  /** All but so many first rows that pass the filter, in the direction of the scan. It reads no row; null: none. */
+  readonly count?: Expression | undefined;
+  /** All but these keys, by the columns behind the group's, which the filter drops anyway. It has no lists. */
+  readonly within?: KeyConstraint | undefined;
+  /** The optimiser's estimate of the groups, and of the share of the rows that `count` leaves. */
   readonly expected: { readonly groupCount: number; readonly share: number };
 }
 
@@ -124,7 +137,7 @@ export interface ScanPlan extends Node {
   readonly mergesBuckets?: boolean;
   /** Its rows must come in the order of the key's columns from this place on, so the searches for the values before it are merged. */
   readonly mergedFrom?: number | undefined;
-  readonly groupHeads?: GroupHeads | undefined;
+  readonly skipping?: Skipping | undefined;
   /** The optimiser has found a sort cheaper than any other index or direction. */
   readonly givesNoOrder?: true;
   /** So many rows are likely to be enough; undefined: all are wanted. */

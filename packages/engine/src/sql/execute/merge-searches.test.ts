@@ -2,32 +2,8 @@ import fc from "fast-check";
 import { expect, test } from "vitest";
 import { compareBytes } from "#base/bytes.ts";
 import type { Span } from "#base/ids.ts";
-import type { KeyValue, ScanChunk, ScanOptions } from "#kv/api.ts";
+import { scanOfKeys } from "#testing/scan-of-keys.ts";
 import { mergeSearches } from "./merge-searches.ts";
-
-const value = new Uint8Array(0);
-
-/** Reads sorted keys as a transaction does: in chunks, with what is left of the span. */
-function scanOf(keys: readonly Uint8Array[], chunkRows: number) {
-  return (span: Span, { rowsMax = 0, reverse = false }: ScanOptions): Promise<ScanChunk> => {
-    const inside = keys.filter(
-      (key) =>
-        compareBytes(key, span.start) >= 0 &&
-        (span.end === undefined || compareBytes(key, span.end) < 0),
-    );
-    if (reverse) inside.reverse();
-    const found = inside.slice(0, Math.min(rowsMax, chunkRows));
-    const next = inside[found.length];
-    const last = found.at(-1);
-    const rest: Span | undefined =
-      next === undefined || last === undefined
-        ? undefined
-        : reverse
-          ? { start: span.start, end: last }
-          : { start: next, end: span.end };
-    return Promise.resolve({ rows: found.map((key): KeyValue => ({ key, value })), rest });
-  };
-}
 
 test("entries come in the order of their columns, whatever their buckets and chunks", async () => {
   const row = fc.record({ bucket: fc.nat(4), column: fc.nat(250) });
@@ -48,7 +24,7 @@ test("entries come in the order of their columns, whatever their buckets and chu
           { start: Uint8Array.of(bucket, 120), end: Uint8Array.of(bucket + 1) },
         ]);
         const given: (number | undefined)[] = [];
-        const scan = scanOf(keys, chunkRows);
+        const scan = scanOfKeys(keys, chunkRows);
         for await (const some of mergeSearches(buckets, {
           comparedFrom: () => 1,
           pace: () => undefined,

@@ -11,14 +11,13 @@ import { filterBlocks } from "./columns/block-operators.ts";
 import { asBatches, type Blocks } from "./columns/block.ts";
 import { ColumnScan } from "./columns/column-scan.ts";
 import { compileColumnFilter, type ColumnFilter } from "./columns/compute/compile-columns.ts";
-import { columnsEnd, entryDecoder, type EntryDecoder } from "./entry-decoder.ts";
+import { entryDecoder, type EntryDecoder } from "./entry-decoder.ts";
 import { EntryReader, gatheredBytesMax, gatheredSpansMax } from "./entry-reader.ts";
 import { Frame } from "./frame.ts";
 import { batchRowsMax, evaluateOne, filterBatch } from "./operator.ts";
 import type { Batch, Compiled, Operator, RunSingle, ShortRun } from "./operator.ts";
 import type { Expression } from "#sql/bind/expression.ts";
 import { FoundRows } from "./gin/found-rows.ts";
-import { readGroupHeads, type HeadReader } from "./group-heads.ts";
 import { readAhead } from "./read-ahead.ts";
 import { tableCodec } from "./row-codec.ts";
 import type { IndexCodec, TableCodec } from "./row-codec.ts";
@@ -27,6 +26,7 @@ import { RowSieve } from "./row-sieve.ts";
 import { RangeMaker, type ScanRange } from "./scan-range.ts";
 import { measureLookup, noteRowsRemoved } from "./measure.ts";
 import { inBatches, nowOrLater } from "./short-run.ts";
+import { SkipScan } from "./skip-scan.ts";
 import { callTicks, rowTicks } from "./ticks.ts";
 import type { ReadCount } from "./usage/usage.ts";
 import { Waves } from "./waves.ts";
@@ -66,11 +66,6 @@ interface KeptRows {
   readonly entryCount: number;
 }
 
-/** A plan's `groupHeads`, compiled. */
-interface Heads extends Pick<HeadReader, "prefixLength"> {
-  readonly count: Compiled;
-}
-
 const keepLayout = layoutKeeper();
 
 /** Reads a table through one of its indexes. */
@@ -97,7 +92,7 @@ export class ScanOperator implements Operator {
   readonly #sieve: (() => RowSieve | undefined) | undefined;
   readonly #lateColumns: (() => ColumnScan | undefined) | undefined;
   readonly #skipped: Compiled | undefined;
-  readonly #heads: Heads | undefined;
+  readonly #skipScan: SkipScan | undefined;
   readonly #fetcher: RowFetcher;
   readonly #searches: EntryReader;
   readonly #reading: ReadOptions;
@@ -131,12 +126,8 @@ export class ScanOperator implements Operator {
       reading,
     });
     this.#searches = new EntryReader(plan, this.#index, this.#fetcher, reading);
-    const heads = plan.groupHeads;
-    this.#heads = heads && {
-      count: compile(heads.count),
-      prefixLength:
-        heads.width > this.#ranges.searchedWidth ? columnsEnd(this.#index, heads.width) : undefined,
-    };
+    const { skipping } = plan;
+    this.#skipScan = skipping && new SkipScan({ ...plan, skipping }, this.#index, compile, reading);
     this.#limitHint = plan.limitHint === undefined ? undefined : compile(plan.limitHint);
     this.#isPrimary = plan.indexId === plan.table.primaryIndex.id;
     const isWorthColumns = prefersColumns || plan.filter !== undefined;
@@ -173,7 +164,7 @@ export class ScanOperator implements Operator {
     if (this.runSingle !== undefined) return nowOrLater(this.runSingle(frame));
     const isShort =
       rowsWanted <= this.#shortRows(frame) || (this.#limitHint ?? this.#skipped) === undefined;
-    if (!isShort || (this.#found ?? this.#heads ?? this.#columnsOfRun()) !== undefined)
+    if (!isShort || (this.#found ?? this.#skipScan ?? this.#columnsOfRun()) !== undefined)
       return this.run(frame);
     return nowOrLater(
       andThen(this.#ranges.make(frame), (range) => this.#search(range, rowsWanted, frame)),
@@ -248,7 +239,7 @@ export class ScanOperator implements Operator {
       return;
     }
     if (
-      (this.#limitHint ?? this.#heads) === undefined &&
+      (this.#limitHint ?? this.#skipScan) === undefined &&
       run.transaction.readTimestamp === undefined
     ) {
       const spans = range.kind === "buckets" ? range.buckets.flat() : range.spans;
@@ -264,8 +255,8 @@ export class ScanOperator implements Operator {
     }
     const rowsMax = Math.min(expected ?? batchRowsMax, batchRowsMax);
     const spans = this.#plan.reverse ? [...range.spans].reverse() : range.spans;
-    if (this.#heads !== undefined) {
-      yield* this.#groupHeads(spans, this.#heads, frame);
+    if (this.#skipScan !== undefined) {
+      yield* this.#skipScan.rows(spans, frame, (entries) => this.#keepEntries(entries, frame));
       return;
     }
     if (spans.length > 1 && limit === undefined) {
@@ -366,26 +357,6 @@ export class ScanOperator implements Operator {
         taken += some.length;
       } while (start < entries.length);
     }
-  }
-
-  async *#groupHeads(spans: readonly Span[], heads: Heads, frame: Frame): AsyncGenerator<Batch> {
-    const { run } = frame;
-    const { reverse } = this.#plan;
-    const isUnchecked = this.#reading.isUnchecked === true;
-    const reader: HeadReader = {
-      count: (await rowsWanted(heads.count, frame)) ?? Infinity,
-      reverse,
-      prefixLength: heads.prefixLength,
-      keepsAll: this.#filter === undefined,
-      scan: async (span, rowsMax) => {
-        const pause = run.pacer.pace();
-        if (pause !== undefined) await pause;
-        const options = { isUnchecked, reverse, rowsMax: Math.min(rowsMax, run.pacer.readRows) };
-        return run.scanNow(span, options) ?? run.scan(span, options);
-      },
-      rowsOf: (entries) => this.#keepEntries(entries, frame),
-    };
-    for (const span of spans) yield* readGroupHeads(span, reader);
   }
 
   /** The rows that a GIN index finds; all, if that is no way to find them. */

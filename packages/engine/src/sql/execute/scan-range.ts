@@ -107,12 +107,8 @@ export class RangeMaker {
   /** Whether each alternative gives every column of a unique index, and so finds at most one key. */
   get isPoints(): boolean {
     const { index, columns } = this.#codec;
-    return index.unique && this.searchedWidth === columns.length;
-  }
-
-  /** For how many leading columns each search has a value. */
-  get searchedWidth(): number {
-    return this.#width + (this.#anyOf === undefined ? 0 : 1);
+    const arrayWidth = this.#anyOf === undefined ? 0 : 1;
+    return index.unique && this.#width + arrayWidth === columns.length;
   }
 
   /** Where there is one key that needs no subquery, what makes it. That gives none if one of its values is null. */

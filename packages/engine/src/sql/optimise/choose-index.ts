@@ -7,7 +7,7 @@ import type { ScanPlan } from "#sql/bind/query-plan.ts";
 import { allOf, conjunctsOf } from "./conjuncts.ts";
 import { comparisonsOf } from "./implied-bounds.ts";
 import { hasAllRows, hasFewRows } from "./index-conditions.ts";
-import type { KeyComparison } from "./key-comparisons.ts";
+import { isNoList, type KeyComparison } from "./key-comparisons.ts";
 import { keyParts } from "./key-parts.ts";
 import { matchAlternatives } from "./match-alternatives.ts";
 import { isOrdered, matchIndex, matchNull, type IndexMatch } from "./match-index.ts";
@@ -76,10 +76,6 @@ function* matchInSteps(scan: ScanPlan, takesLists: boolean): Steps<readonly Inde
     .map(({ match }) => match);
 }
 
-function isNoList({ operator, values }: KeyComparison): boolean {
-  return operator !== "any" && values.length === 1;
-}
-
 function isChoice({ kind }: Expression): boolean {
   return kind === "or";
 }
@@ -89,6 +85,8 @@ export function useIndex(scan: ScanPlan, match: IndexMatch): ScanPlan {
     ...scan,
     indexId: match.index.id,
     constraint: match.constraint,
+    mergedFrom: undefined,
+    skipping: undefined,
     filter: allOf(conjunctsOf(scan.filter).filter((condition) => !match.answered.has(condition))),
   };
 }

@@ -13,6 +13,7 @@ import { conjunctsOf } from "./conjuncts.ts";
 import { isByWholeKeys } from "./estimate-keys.ts";
 import type { RowEstimator } from "./estimate-rows.ts";
 import { cost, manyRowsMin, readCost, type ReadCost } from "./read-cost.ts";
+import { skipScans } from "./skip-scan.ts";
 import { splitAlternatives, splitByIndexes } from "./split-alternatives.ts";
 import { searchTerms } from "./term-searches.ts";
 
@@ -65,7 +66,7 @@ export function* chooseAhead(plan: QueryPlan, estimator: RowEstimator): Steps<vo
  * another one does better, or that it is cheaper to read all rows.
  */
 export function chooseScan(scan: ScanPlan, estimator: RowEstimator, demand: Demand): QueryPlan {
-  if (scan.constraint !== undefined) return scan;
+  if ((scan.constraint ?? scan.skipping) !== undefined) return scan;
   if (demand.share !== undefined || demand.isWriting || demand.skipsLocked) {
     return choose(scan, estimator, demand);
   }
@@ -115,7 +116,13 @@ function choose(scan: ScanPlan, estimator: RowEstimator, demand: Demand): QueryP
   };
   const plan = (!demand.skipsLocked && split()) || chosen;
   const mayReadAll = !demand.isWriting && demand.share === undefined;
-  return plan !== scan && mayReadAll && isWholeCheaper(scan, plan, estimator) ? scan : plan;
+  const plain = plan !== scan && mayReadAll && isWholeCheaper(scan, plan, estimator) ? scan : plan;
+  const skipping = skipScans(scan, matches, estimator);
+  const first = skipping.length === 0 ? undefined : costOfScans(plain, estimator);
+  if (first === undefined || first.rows < manyRowsMin) return plain;
+  // A table that is read whole again and again stays in columns.
+  const toBeat = plain === scan ? { ...first, cost: first.cost / 2 } : first;
+  return cheapestBelow(toBeat, skipping, estimator, demand) ?? plain;
 }
 
 function readsOtherIndex(plan: QueryPlan, indexId: number): boolean {
@@ -156,11 +163,20 @@ function cheapestOf(
   usable: readonly ScanPlan[],
   ranked: ScanPlan,
   estimator: RowEstimator,
-  { share }: Demand,
+  demand: Demand,
 ): ScanPlan {
   const first = usable.length === 0 ? undefined : readCost(ranked, estimator);
-  if (first === undefined) return ranked;
-  let best = { plan: ranked, cost: Infinity };
+  return (first && cheapestBelow(first, usable, estimator, demand)) ?? ranked;
+}
+
+/** Undefined unless one is far cheaper than `first`. */
+function cheapestBelow(
+  first: ReadCost,
+  usable: readonly ScanPlan[],
+  estimator: RowEstimator,
+  { share }: Demand,
+): ScanPlan | undefined {
+  let best: { readonly plan?: ScanPlan; readonly cost: number } = { cost: Infinity };
   for (const plan of usable) {
     const read = readCost(plan, estimator);
     if (read === undefined || !isFarCheaper(read, first, share !== undefined)) continue;

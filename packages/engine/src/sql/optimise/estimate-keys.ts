@@ -3,6 +3,7 @@ import { indexesOf, type IndexDescriptor } from "#catalog/descriptor.ts";
 import type { ColumnStatistics } from "#catalog/statistics.ts";
 import type { Expression } from "#sql/bind/expression.ts";
 import { sameExpression } from "#sql/bind/expression-walk.ts";
+import { searchedWidth } from "#sql/bind/query-plan.ts";
 import type { KeyBound, KeyConstraint, ScanPlan, TermSearch } from "#sql/bind/query-plan.ts";
 import { isLongArray, termClass } from "#sql/types/index-terms.ts";
 import { conjunctsOf } from "./conjuncts.ts";
@@ -54,11 +55,6 @@ export function isByWholeKeys(scan: ScanPlan): boolean {
   return unique && searchedWidth(constraint) === columnIds.length;
 }
 
-/** For how many leading columns each search has a value. */
-export function searchedWidth({ points, equalities, anyOf }: KeyConstraint): number {
-  return (points?.[0] ?? equalities).length + (anyOf === undefined ? 0 : 1);
-}
-
 /** Whether a condition of the scan's filter has narrowed its keys already, and so leaves nearly all that is read. */
 export function givesBounds(condition: Expression, scan: ScanPlan): boolean {
   const { constraint } = scan;
@@ -103,6 +99,20 @@ export interface KnownParts {
 }
 
 export function estimateKeys(scan: ScanPlan, parts: KnownParts, run: KnownRun): KeysEstimate {
+  const keys = estimateFrom(0, scan, parts, run);
+  const { width = 0, within } = scan.skipping ?? {};
+  if (within === undefined) return keys;
+  const inner = estimateFrom(width, { ...scan, constraint: within }, parts, run);
+  return { ...keys, share: keys.share * inner.share, isKnown: keys.isKnown && inner.isKnown };
+}
+
+/** The scan's constraint is for the columns of its index from this place on. */
+function estimateFrom(
+  first: number,
+  scan: ScanPlan,
+  parts: KnownParts,
+  run: KnownRun,
+): KeysEstimate {
   const { constraint } = scan;
   const { sharesOf } = parts;
   if (constraint === undefined) return { share: 1, searches: 1, isKnown: true };
@@ -111,7 +121,7 @@ export function estimateKeys(scan: ScanPlan, parts: KnownParts, run: KnownRun): 
     const sum = { share: 0, searches: 0, isKnown: true };
     const stride = Math.ceil(alternatives.length / sampledAlternativesMax);
     for (let at = 0; at < alternatives.length; at += stride) {
-      const one = estimateKeys({ ...scan, constraint: alternatives[at] }, parts, run);
+      const one = estimateFrom(first, { ...scan, constraint: alternatives[at] }, parts, run);
       const weight = Math.min(stride, alternatives.length - at);
       sum.share = Math.min(1, sum.share + one.share * weight);
       sum.searches += one.searches * weight;
@@ -129,13 +139,14 @@ export function estimateKeys(scan: ScanPlan, parts: KnownParts, run: KnownRun): 
     terms,
   } = constraint;
   if (terms !== undefined) return estimateTerms(scan, terms, parts, run);
-  const columns = indexOf(scan).columnIds.map((id) => {
+  const columnIds = indexOf(scan).columnIds.slice(first);
+  const columns = columnIds.map((id) => {
     const shares = sharesOf(id);
     return shares?.hasValues === true ? shares : undefined;
   });
   let isKnown = true;
   const guessAt = (at: number): number => {
-    const columnId = respelledColumn(scan, at);
+    const columnId = respelledColumn(scan, first + at);
     const shares = columnId === undefined ? undefined : sharesOf(columnId);
     if (shares?.hasValues === true) return shares.equalTo(undefined);
     return at === 0 ? guessedShare.equality : nextColumnShare;
@@ -159,12 +170,12 @@ export function estimateKeys(scan: ScanPlan, parts: KnownParts, run: KnownRun): 
     isKnown &&= items !== undefined && next !== undefined;
     share *= next === undefined ? guessAt(fixed) * itemCount(anyOf, run) : itemsShare(items, next);
   } else if (constraint.isNull === true) {
-    const shares = sharesOf(indexOf(scan).columnIds[fixed] ?? 0);
+    const shares = sharesOf(columnIds[fixed] ?? 0);
     isKnown &&= shares !== undefined;
     share *= shares?.nulls ?? 1;
   } else if (lower !== undefined || upper !== undefined) {
-    const endsOn = (side: string, first: KeyBound | undefined) =>
-      [first, ...further.filter((one) => one.side === side && one.place === fixed)].map(endOf);
+    const endsOn = (side: string, bound: KeyBound | undefined) =>
+      [bound, ...further.filter((one) => one.side === side && one.place === fixed)].map(endOf);
     const known = next && tightestShare(next, endsOn("lower", lower), endsOn("upper", upper), run);
     isKnown &&= known !== undefined;
     share *= known ?? guessedRange(lower, upper);

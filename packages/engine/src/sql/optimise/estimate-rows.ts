@@ -107,6 +107,12 @@ export class RowEstimator {
     return this.#statisticsOf(table)?.summary.rowCount;
   }
 
+  /** Different values of a column in all of its table, null among them. Undefined: no statistics tell. */
+  valueCount(table: TableDescriptor, columnId: number): number | undefined {
+    const shares = this.#sharesOf(table, columnId);
+    return shares?.hasValues === true ? shares.distinct + Math.ceil(shares.nulls) : undefined;
+  }
+
   /** What a scan reads of its index, before its filter. */
   keys(scan: ScanPlan): KeysEstimate {
     const { table, constraint } = scan;
@@ -152,7 +158,9 @@ export class RowEstimator {
   #estimate(plan: QueryPlan): number {
     switch (plan.kind) {
       case "scan":
-        return this.#scanRows(plan) * (plan.groupHeads?.expected.share ?? 1);
+        return plan.skipping === undefined
+          ? this.#scanRows(plan)
+          : this.#scanRows({ ...plan, skipping: undefined }) * plan.skipping.expected.share;
       case "virtualScan":
         return guess.virtualRows * this.#selectivity(plan.filter, plan);
       case "values":

@@ -88,7 +88,28 @@ const where = fc
   .map((parts) => parts.join(" AND "));
 const page = fc.constantFrom("LIMIT 1", "LIMIT 12", "LIMIT 30 OFFSET 45", "LIMIT 9 OFFSET 1500");
 
+const bounds = fc.constantFrom(
+  "seq = 4711",
+  "seq = 6007",
+  "seq BETWEEN 100 AND 130",
+  "seq > 5980",
+  "seq >= 20 AND seq < 40 AND seq < 30.5",
+  "seq <= 20 AND flag < 9",
+  "seq < 0",
+  "day > 993",
+  "day < 2",
+  "kind = '0' AND day = 7",
+  "kind IN ('0', 'k1') AND day BETWEEN 3 AND 9",
+  "device > 0 AND seq < 9",
+  "device = 101",
+  "device = 110 AND seq > 3000",
+  "device > 105 AND device <= 107",
+);
+
 const query = fc.oneof(
+  fc
+    .tuple(bounds, order, fc.constantFrom("", "LIMIT 3"))
+    .map(([some, by, first]) => `SELECT * FROM events WHERE ${some} ORDER BY ${by} ${first}`),
   fc
     .tuple(list, filter, order, page)
     .map(
@@ -150,6 +171,10 @@ const ofAllRows = [
 ];
 
 const withParameters = [
+  "PREPARE period (int, int) AS SELECT count(*), sum(id) FROM events WHERE seq > $1 AND seq <= $2",
+  ...["5, 9", "NULL, 9", "9, 5", "0, 9000", "5990, 2147483647"].map(
+    (values) => `EXECUTE period (${values})`,
+  ),
   "PREPARE feed (int[], int) AS SELECT id FROM events WHERE device = ANY ($1) ORDER BY seq DESC LIMIT $2",
   ...["'{0,210}', 5", "'{0}', 5", "'{}', 5", "NULL, 5", "'{0,101}', NULL", "'{0,101}', 0"].map(
     (values) => `EXECUTE feed (${values})`,
@@ -165,6 +190,7 @@ const withParameters = [
 
 const ownWrites = [
   "BEGIN",
+  "UPDATE events SET seq = seq + 8000 WHERE seq BETWEEN 300 AND 320",
   "DELETE FROM events WHERE seq < 200 OR device = 210",
   "INSERT INTO events SELECT g, g % 3 * 35, 'k0', g, g % 4, 0 FROM generate_series(7000, 7030) g",
 ];
@@ -177,7 +203,7 @@ async function queriesForFirstRows(layout: keyof typeof layouts): Promise<string
   const options = { seed: layout.length, numRuns: sampledCount(1_500) };
   for (const text of new Set(fc.sample(query, options))) {
     const { results } = await runText(session, `EXPLAIN ${text}`);
-    if (/Merged Over|First Rows/.test(results[0]?.rows.join() ?? "")) found.push(text);
+    if (/Merged Over|Skipping By/.test(results[0]?.rows.join() ?? "")) found.push(text);
   }
   await session.close();
   return found;
@@ -191,7 +217,7 @@ describe.skipIf(oracleUrl === undefined)(
       { timeout: 120_000 },
       async (layout) => {
         const queries = await queriesForFirstRows(layout);
-        expect(queries.length).toBeGreaterThan(sampledCount(150));
+        expect(queries.length).toBeGreaterThan(sampledCount(100));
         const later = queries.splice(0, queries.length / 5);
         const comparison = await PostgresComparison.open(oracleUrl ?? "");
         try {

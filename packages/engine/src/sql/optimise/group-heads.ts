@@ -5,6 +5,7 @@
 
 import type { AggregateCall, Expression, SortKey } from "#sql/bind/expression.ts";
 import { slotOf } from "#sql/bind/plan-steps.ts";
+import { searchedWidth } from "#sql/bind/query-plan.ts";
 import type {
   AggregatePlan,
   DistinctPlan,
@@ -17,13 +18,14 @@ import { isVolatile } from "#sql/bind/volatility.ts";
 import { indexMatches, useIndex } from "./choose-index.ts";
 import { chooseScan, costOfScans, fullDemand, savingMin, type Demand } from "./choose-scan.ts";
 import { keysBelow } from "./elide-sorts.ts";
-import { indexOf, searchedWidth, sharedWidth } from "./estimate-keys.ts";
+import { indexOf, sharedWidth } from "./estimate-keys.ts";
 import type { RowEstimator } from "./estimate-rows.ts";
 import { conditionsBeyond } from "./index-conditions.ts";
 import { canPassColumns, directionOf, hasPlainSearches } from "./index-order.ts";
 import { keyParts } from "./key-parts.ts";
 import { lastRowNumber } from "./limit-early.ts";
 import { cost, manyRowsMin, readCost } from "./read-cost.ts";
+import { boundsBehind } from "./skip-scan.ts";
 import { append } from "./split-alternatives.ts";
 
 /** Of the rows with equal values of `on`, only the first `count` in the order of `keys` bear on the result. */
@@ -114,7 +116,7 @@ function headsOf(
     const input = below.length === wanted.length && headsOf(plan.input, below, isSorted, choosing);
     return input === false || input === undefined ? undefined : { ...plan, input };
   }
-  if (plan.kind !== "scan" || plan.constraint !== undefined) return undefined;
+  if (plan.kind !== "scan" || (plan.constraint ?? plan.skipping) !== undefined) return undefined;
   if (plan.filter !== undefined && isVolatile(plan.filter)) return undefined;
   const { estimator, demand } = choosing;
   const scans = wanted.flatMap((heads) => cheapestHeads(plan, heads, estimator) ?? []);
@@ -122,7 +124,7 @@ function headsOf(
   if (all === undefined) return undefined;
   const costOf = (scan: ScanPlan): number => readCost(scan, estimator)?.cost ?? Infinity;
   const isSafe = (scan: ScanPlan): boolean =>
-    keepsAll(scan) || costOf({ ...scan, groupHeads: undefined }) <= worstCaseFactorMax * all;
+    keepsAll(scan) || costOf(withoutCount(scan)) <= worstCaseFactorMax * all;
   const expected = scans.reduce((sum, scan) => sum + costOf(scan), 0);
   const pays = expected * gainFactorMin + savingMin < all * (demand.share?.() ?? 1);
   const branches: readonly QueryPlan[] = scans;
@@ -174,17 +176,26 @@ export function withGroupHeads(
   if (reverse === undefined || (width > searched && !canPassColumns(scan, width))) return undefined;
   if (estimator.tableRows(scan.table) === undefined) return undefined;
   const { searches } = estimator.keys(scan);
-  const values = estimator.rows({ kind: "distinct", input: scan, on, columns: scan.columns });
+  const input = { ...scan, filter: undefined };
+  const values = estimator.rows({ kind: "distinct", input, on, columns: scan.columns });
   const isSearchGrouped = [...index.columnIds.keys()]
     .slice(sharedWidth(constraint), searched)
     .every((place) => places.includes(place));
   const groupCount = width === searched ? searches : values * (isSearchGrouped ? 1 : searches);
   const share = (groupCount * (estimator.count(count) ?? countGuess)) / estimator.rows(scan);
   if (share * gainFactorMin > 1) return undefined;
-  return { ...scan, reverse, groupHeads: { width, count, expected: { groupCount, share } } };
+  const within = width > searched ? boundsBehind(scan, width)?.within : undefined;
+  return { ...scan, reverse, skipping: { width, count, within, expected: { groupCount, share } } };
 }
 
-/** Whether the scan will have no filter, once what its partial index implies is gone. */
+/** Whether all entries that the scan does not skip pass its filter. */
 function keepsAll(scan: ScanPlan): boolean {
-  return conditionsBeyond(scan, indexOf(scan)).length === 0;
+  const { width = 0, within } = scan.skipping ?? {};
+  const answered = within && boundsBehind(scan, width)?.answered;
+  return conditionsBeyond(scan, indexOf(scan)).every((one) => answered?.has(one) === true);
+}
+
+function withoutCount({ skipping, ...scan }: ScanPlan): ScanPlan {
+  const expected = skipping && { ...skipping.expected, share: 1 };
+  return { ...scan, skipping: expected && { ...skipping, count: undefined, expected } };
 }

@@ -2,10 +2,10 @@ import { tieBreakerIds } from "#catalog/covered-columns.ts";
 import { hasNoNulls, type IndexDescriptor } from "#catalog/descriptor.ts";
 import type { SortKey } from "#sql/bind/expression.ts";
 import { answersAlone } from "#sql/bind/pinned-columns.ts";
-import type { ScanPlan } from "#sql/bind/query-plan.ts";
+import { searchedWidth, type ScanPlan } from "#sql/bind/query-plan.ts";
 import { findEqualValueDecoder } from "#sql/types/key-codec.ts";
 import { indexMatches, useIndex } from "./choose-index.ts";
-import { indexOf, isByWholeKeys, searchedWidth, sharedWidth } from "./estimate-keys.ts";
+import { indexOf, isByWholeKeys, sharedWidth } from "./estimate-keys.ts";
 import { keyParts } from "./key-parts.ts";
 import { isOrdered } from "./match-index.ts";
 
@@ -16,9 +16,12 @@ export function orderedScan(
   isLimited: boolean,
 ): ScanPlan | undefined {
   if (scan.givesNoOrder === true) return undefined;
-  if (scan.groupHeads !== undefined) {
+  if (scan.skipping !== undefined) {
+    const ordered = inKeyOrder(scan, keys);
     // From the other end, other rows would be the first of their groups.
-    return inKeyOrder(scan, keys)?.reverse === scan.reverse ? scan : undefined;
+    return scan.skipping.count === undefined || ordered?.reverse === scan.reverse
+      ? ordered
+      : undefined;
   }
   // The conditions that an index has answered already are not there to choose by any more.
   const candidates = scan.constraint === undefined ? withEachIndex(scan, isLimited) : [scan];

@@ -254,3 +254,8 @@ function isSameKey(from: number, to: number): boolean {
   const isText = (oid: number): boolean => oid === oids.text || oid === oids.varchar;
   return (isText(from) && isText(to)) || (from === oids.tid && to === oids.int8);
 }
+
+/** Whether it takes one search. */
+export function isNoList({ operator, values }: KeyComparison): boolean {
+  return operator !== "any" && values.length === 1;
+}

@@ -1,5 +1,5 @@
 import { answersAlone } from "#sql/bind/pinned-columns.ts";
-import type { ScanPlan } from "#sql/bind/query-plan.ts";
+import type { ScanPlan, Skipping } from "#sql/bind/query-plan.ts";
 import { indexOf, isByWholeKeys } from "./estimate-keys.ts";
 import type { RowEstimator } from "./estimate-rows.ts";
 
@@ -45,7 +45,7 @@ export function readCost(scan: ScanPlan, estimator: RowEstimator): ReadCost | un
   const all = estimator.tableRows(table);
   if (all === undefined) return undefined;
   const isPrimary = scan.indexId === table.primaryIndex.id;
-  if (isPrimary && scan.constraint === undefined && scan.groupHeads === undefined) {
+  if (isPrimary && scan.constraint === undefined && scan.skipping === undefined) {
     const wholeCost = cost.search + Math.max(all, tableRowsMin) * cost.wholeRow;
     return { cost: wholeCost, rows: all, isKnown: true };
   }
@@ -55,12 +55,19 @@ export function readCost(scan: ScanPlan, estimator: RowEstimator): ReadCost | un
   if (isByWholeKeys(scan)) {
     return { cost: searches * (cost.fetch + fetchCost), rows: searches, isKnown: true };
   }
-  const heads = scan.groupHeads?.expected;
-  const rows = all * share * (heads?.share ?? 1);
-  // Small groups are read through instead.
-  const jumps = Math.min(
-    all * share,
-    Math.max(0, (heads?.groupCount ?? 0) - searches) * cost.search,
-  );
+  const rows = all * share * (scan.skipping?.expected.share ?? 1);
+  const jumps = scan.skipping === undefined ? 0 : jumpsCost(scan, scan.skipping, all, estimator);
   return { cost: searches * cost.search + jumps + rows * (1 + fetchCost), rows, isKnown };
+}
+
+/** With bounds, a group takes one search to be found and one to be entered. Small groups are read through instead. */
+function jumpsCost(
+  scan: ScanPlan,
+  { within, expected }: Skipping,
+  tableRows: number,
+  estimator: RowEstimator,
+): number {
+  const { share, searches } = estimator.keys({ ...scan, skipping: undefined });
+  const jumps = expected.groupCount * (within === undefined ? 1 : 2) - searches;
+  return Math.min(tableRows * share, Math.max(0, jumps) * cost.search);
 }

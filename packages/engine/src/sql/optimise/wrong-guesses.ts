@@ -7,6 +7,7 @@ import { isFarCheaper, savingMin, type Demand } from "./choose-scan.ts";
 import { isByWholeKeys } from "./estimate-keys.ts";
 import type { RowEstimator } from "./estimate-rows.ts";
 import { cost, manyRowsMin, readCost } from "./read-cost.ts";
+import { skipScans } from "./skip-scan.ts";
 
 /** A smaller table is read in about the time of a few searches. */
 const wholeRowsMin = 200;
@@ -46,13 +47,15 @@ function guessOf(
   const stopsEarly = share !== undefined;
   const mayBeOpen = chosen !== written && !stopsEarly;
   const mayHaveRivals = chosen.filter !== undefined && parametersOf([chosen.filter]).length > 0;
-  const others = (mayHaveRivals ? indexMatches(written) : []).filter(
-    ({ index, constraint }) => constraint !== undefined && index.id !== chosen.indexId,
-  );
+  const matches = mayHaveRivals ? indexMatches(written) : [];
+  const others = matches
+    .filter(({ index, constraint }) => constraint !== undefined && index.id !== chosen.indexId)
+    .map((match) => useIndex(written, match));
+  if (chosen.skipping === undefined) others.push(...skipScans(written, matches, estimator));
   if (!mayBeOpen && others.length === 0) return undefined;
   const isUnknown = (scan: ScanPlan): boolean => !estimator.keys(scan).isKnown;
   const isOpen = mayBeOpen && isUnknown(chosen);
-  const rivals = others.map((match) => useIndex(written, match)).filter(isUnknown);
+  const rivals = others.filter(isUnknown);
   return isOpen || rivals.length > 0 ? { scan: chosen, isOpen, stopsEarly, rivals } : undefined;
 }
 

@@ -328,7 +328,7 @@ class PlanDescriber {
     const isPrimary = plan.indexId === table.primaryIndex.id;
     const isSequential =
       isPrimary &&
-      (constraint ?? plan.groupHeads) === undefined &&
+      (constraint ?? plan.skipping) === undefined &&
       !plan.reverse &&
       plan.mergesBuckets !== true;
     if (index !== undefined && constraint?.terms !== undefined) {

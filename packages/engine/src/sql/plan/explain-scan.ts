@@ -1,3 +1,4 @@
+import { indexBehind } from "#catalog/covered-columns.ts";
 import type { IndexDescriptor } from "#catalog/descriptor.ts";
 import type { Expression } from "#sql/bind/expression.ts";
 import { indexOperandText } from "#sql/bind/index-text.ts";
@@ -12,7 +13,7 @@ export function scanDetails(
   index: IndexDescriptor | undefined,
   show: Show,
 ): readonly ExplainDetail[] {
-  const { filter, mergedFrom, groupHeads } = plan;
+  const { filter, mergedFrom, skipping } = plan;
   const firstColumns = (width: number): string =>
     Array.from({ length: width }, (_, at) => index && keyColumnText(plan, index, at)).join(", ");
   const details = {
@@ -20,8 +21,16 @@ export function scanDetails(
     Filter: filter && show(filter),
     Buckets: index?.hashBuckets && bucketsRead(plan, index.columnIds, index.hashBuckets),
     "Merged Over": mergedFrom && firstColumns(mergedFrom),
-    "First Rows":
-      groupHeads && `${show(groupHeads.count)} for each ${firstColumns(groupHeads.width)}`,
+    "Skipping By": skipping && firstColumns(skipping.width),
+    "Group Cond":
+      index &&
+      skipping?.within &&
+      indexCondition(
+        { ...plan, constraint: skipping.within },
+        indexBehind(index, skipping.width),
+        show,
+      ),
+    "Rows per Group": skipping?.count && show(skipping.count),
   };
   return Object.entries(details).flatMap(([name, value]) =>
     typeof value === "string" ? { name, value } : [],

@@ -30,11 +30,11 @@ function outlineOf(plan: QueryPlan): string {
 }
 
 /** A list of constants becomes single keys, and one of parameters may stay an array. */
-function outlineOfScan({ table, indexId, reverse, constraint }: ScanPlan): string {
+function outlineOfScan({ table, indexId, reverse, constraint, skipping }: ScanPlan): string {
   const { equalities = [], points = [equalities], anyOf, lower, upper, terms } = constraint ?? {};
   const fixedCount = (points[0]?.length ?? 0) + (anyOf === undefined ? 0 : 1);
   const bounds = [lower?.values.length, upper?.values.length, terms?.length];
-  return [table.id, indexId, reverse, fixedCount, ...bounds].join();
+  return [table.id, indexId, reverse, fixedCount, skipping?.width, ...bounds].join();
 }
 
 /**

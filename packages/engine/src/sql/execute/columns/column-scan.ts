@@ -66,7 +66,7 @@ export class ColumnScan {
       plan.indexId === plan.table.primaryIndex.id &&
       plan.constraint === undefined &&
       plan.limitHint === undefined &&
-      plan.groupHeads === undefined &&
+      plan.skipping === undefined &&
       plan.mergesBuckets !== true &&
       !plan.reverse;
     if (!isWhole) return undefined;
@@ -94,7 +94,7 @@ export class ColumnScan {
         undefined &&
       (!codec.index.unique || constraint.equalities.length < codec.columns.length) &&
       plan.limitHint === undefined &&
-      plan.groupHeads === undefined &&
+      plan.skipping === undefined &&
       !plan.reverse;
     if (!isOneSpan) return undefined;
     const filter = plan.filter && filterOf(plan.filter, compile);

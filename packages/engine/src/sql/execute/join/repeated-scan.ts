@@ -70,7 +70,7 @@ function asOuterKey(condition: Expression): OuterKey | undefined {
 }
 
 function unfiltered(plan: ScanPlan): ScanPlan {
-  return { ...plan, filter: undefined, limitHint: undefined, groupHeads: undefined };
+  return { ...plan, filter: undefined, limitHint: undefined, skipping: undefined };
 }
 
 /** Of one scan in one run of its statement. */
