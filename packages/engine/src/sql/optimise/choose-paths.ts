@@ -217,7 +217,12 @@ class PathChooser {
     const whole = { ...plan, input: this.choose(plan.input, { ...demand, share: undefined }) };
     const wanted = share && { share: share(), costToBeat: merging ?? Infinity };
     const ordered = wanted && filterInOrder(plan, whole.input, this.#estimator, wanted);
-    if (ordered === undefined) return early ?? whole;
+    if (ordered === undefined) {
+      // The index that is best for all rows may have the first keys of the order, too.
+      const isSearched = share !== undefined && firstScan(whole.input)?.constraint !== undefined;
+      const partly = isSearched ? withFirstKeys(plan, whole.input, this.#estimator) : undefined;
+      return early ?? (partly?.presortedCount !== undefined && pays(partly) ? partly : whole);
+    }
     this.#settled.add(firstScan(ordered.input));
     // A join may have turned its sides round, and lost the order.
     const chosen = withFirstKeys(plan, this.choose(ordered.input, demand), this.#estimator);
