@@ -16,7 +16,7 @@ import { failsOften, hasSubquery, readsOnly } from "./expression-facts.ts";
 import { convertedJoinKey, fromRight, joinKey } from "./join-keys.ts";
 import type { JoinKey } from "./join-keys.ts";
 import { shiftOuter } from "./shift-outer.ts";
-import { withWideJoin } from "./wide-joins.ts";
+import { scanToHash, withWideJoin } from "./wide-joins.ts";
 import { typeOfColumn } from "#sql/bind/type-ref.ts";
 
 /** For tables without statistics: the cost of one read by key, in rows of a scan. */
@@ -26,6 +26,8 @@ const rangeLookupCostRows = 40;
 
 /** Below this, the memory that an outer join keeps is not worth the order of its left rows. */
 const swappedRowsMin = 10_000;
+
+const replannedSearchesMin = 200;
 
 /** With the default limit, a node keeps a few columns of so many rows. */
 const keptRowsMax = 5_000_000;
@@ -85,12 +87,7 @@ export function chooseJoin(
   if (lookup !== undefined && isLookupCheaper(join, lookup, estimator, demand)) {
     const { right } = join;
     if (right.kind !== "scan" || estimator.tableRows(right.table) === undefined) return lookup;
-    return widened(
-      lookup,
-      { ...join, right: chooseScan(right, estimator, fullDemand) },
-      estimator,
-      demand,
-    );
+    return widened(lookup, { ...join, right: scanToHash(right, estimator) }, estimator, demand);
   }
   const inCatalog = asCatalogLookup(join, keys, rest, estimator);
   if (inCatalog !== undefined) return { ...inCatalog, right: choose(inCatalog.right, whole) };
@@ -118,7 +115,11 @@ function forFirstRows(
     if (lookup === undefined || join.right.kind !== "scan") return undefined;
     if (!isLookupCheaper(join, lookup, estimator, demand)) return undefined;
     const left = choose(join.left, demand);
-    const right = chooseScan(join.right, estimator, fullDemand);
+    // So many searches take longer than a plan for the values of a run, which `choose` lets those ask for.
+    const right =
+      estimator.rows(left) >= replannedSearchesMin
+        ? choose(join.right, demand)
+        : scanToHash(join.right, estimator);
     return widened({ ...lookup, left }, { ...join, left, right }, estimator, demand);
   };
   if (written.isLateral) return undefined;

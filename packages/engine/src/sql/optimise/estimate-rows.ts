@@ -47,6 +47,9 @@ const guess = {
   unmatchedShareMin: 0.01,
 } as const;
 
+/** No guess for a condition is as high. */
+const mostShare = 0.8;
+
 /** Keys that cover more of a table than this are taken to be spread over all of it. */
 const usedShareMax = 0.25;
 
@@ -131,8 +134,11 @@ export class RowEstimator {
     if (this.tableRows(table) === undefined) {
       return constraint === undefined ? { ...keys, share: guessedShare.range } : keys;
     }
-    const share = keys.share * this.#selectivity(predicateOf(scan, index), scan);
-    return { ...keys, share, isKnown: false };
+    const indexed = this.#selectivity(predicateOf(scan, index), scan);
+    const share = keys.share * indexed;
+    // The predicate may keep out just the rows with these keys, unless it keeps out too few for that, as `deleted_at IS NULL` does.
+    const isSure = indexed > mostShare && keys.share - (1 - indexed) >= share / 2;
+    return { ...keys, share, isKnown: keys.isKnown && isSure };
   }
 
   /** The rows that a limit takes from its input, the skipped ones included; undefined: all. */

@@ -5,16 +5,23 @@ import { answersAlone } from "#sql/bind/pinned-columns.ts";
 import { searchedWidth, type ScanPlan } from "#sql/bind/query-plan.ts";
 import { findEqualValueDecoder } from "#sql/types/key-codec.ts";
 import { indexMatches, useIndex } from "./choose-index.ts";
+import { conjunctsOf } from "./conjuncts.ts";
 import { indexOf, isByWholeKeys, sharedWidth } from "./estimate-keys.ts";
+import { keyComparison } from "./key-comparisons.ts";
 import { keyParts } from "./key-parts.ts";
 import { isOrdered } from "./match-index.ts";
+
+/** So many conditions of a filter are looked at for each order that is tried. */
+const fixingConditionsMax = 32;
 
 /** The scan giving its rows in this order, or undefined. `isLimited` is as for `provideOrder`. */
 export function orderedScan(
   scan: ScanPlan,
-  keys: readonly SortKey[],
+  wanted: readonly SortKey[],
   isLimited: boolean,
 ): ScanPlan | undefined {
+  const keys = isLimited ? withoutFixed(wanted, scan) : wanted;
+  if (keys.length === 0) return scan;
   if (scan.givesNoOrder === true) return undefined;
   if (scan.skipping !== undefined) {
     const ordered = inKeyOrder(scan, keys);
@@ -32,6 +39,18 @@ export function orderedScan(
     }
   }
   return undefined;
+}
+
+/** `WHERE priority = 3 ORDER BY priority, created`: a column to which the filter gives one value has no part in the order. */
+function withoutFixed(keys: readonly SortKey[], scan: ScanPlan): readonly SortKey[] {
+  if (scan.filter === undefined) return keys;
+  const parts = keyParts(scan);
+  const fixedIds = conjunctsOf(scan.filter)
+    .slice(0, fixingConditionsMax)
+    .filter((one) => one.kind === "call" && one.fn.name === "=")
+    .flatMap((one) => keyComparison(one, parts) ?? [])
+    .flatMap(({ operator, columnId }) => (operator === "=" ? columnId : []));
+  return keys.filter(({ expression }) => !fixedIds.includes(parts.idOf(expression) ?? NaN));
 }
 
 function withEachIndex(scan: ScanPlan, isLimited: boolean): readonly ScanPlan[] {

@@ -65,8 +65,9 @@ export function filterInOrder(
     return undefined;
   // Under a limit, a table is read in columns only forwards, and not from its start.
   const allCost = Math.max(all.cost, all.rows);
-  const isSafe = allCost <= worstCaseFactorMax * sorting.cost;
-  const costMax = Math.min(sorting.cost / gainFactorMin, costToBeat);
+  const sortingCost = sorting.cost + estimator.rows(chosen) * cost.kept;
+  const isSafe = allCost <= worstCaseFactorMax * sortingCost;
+  const costMax = Math.min(sortingCost / gainFactorMin, costToBeat);
   return isSafe && allCost * share < costMax ? early : undefined;
 }
 

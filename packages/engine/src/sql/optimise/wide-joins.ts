@@ -1,13 +1,13 @@
 import { mapOwnExpressions } from "#sql/bind/plan-walk.ts";
-import type { JoinPlan, QueryPlan, WideJoin } from "#sql/bind/query-plan.ts";
+import type { JoinPlan, QueryPlan, ScanPlan, WideJoin } from "#sql/bind/query-plan.ts";
 import { isVolatilePlan } from "#sql/bind/volatility.ts";
 import { visitNodes } from "#sql/plan/visit-nodes.ts";
-import type { Demand } from "./choose-scan.ts";
+import { chooseScan, costOfScans, fullDemand, type Demand } from "./choose-scan.ts";
 import { planCost, runCost } from "./driven-joins.ts";
 import type { RowEstimator } from "./estimate-rows.ts";
 import { hasSubquery, isTooDeepToRepeat, sizeOf } from "./expression-facts.ts";
 import { isDeeper } from "./join-cluster.ts";
-import { cost } from "./read-cost.ts";
+import { cost, readCost } from "./read-cost.ts";
 
 /** The cost of 2,000 reads by key. To save less, a join does not read a whole table, and conflict with all its writers. */
 const spentMin = 12_000;
@@ -53,6 +53,18 @@ export function withWideJoin(
     Math.max(spentMin, whole * wholeShare) * (share === undefined ? 1 : earlyStopFactor);
   const rowsMin = Math.ceil(spent / Math.max(1, each));
   return { ...narrow, wide: { rowsMin, right, keys, condition } };
+}
+
+/**
+ * The paths of a table for such a hash join. No run is planned anew for their sake, so an index that is guessed to cost about as much as
+ * the table is not taken: it may cost a dozen times as much.
+ */
+export function scanToHash(scan: ScanPlan, estimator: RowEstimator): QueryPlan {
+  const chosen = chooseScan(scan, estimator, fullDemand);
+  const [byIndex, whole] = [costOfScans(chosen, estimator), readCost(scan, estimator)];
+  return byIndex?.isKnown === false && whole !== undefined && whole.cost < 2 * byIndex.cost
+    ? scan
+    : chosen;
 }
 
 function mayRepeat(side: QueryPlan): boolean {
