@@ -182,6 +182,8 @@ export interface FilterPlan extends Node {
   readonly kind: "filter";
   readonly input: QueryPlan;
   readonly condition: Expression;
+  /** The condition reads no row, and the input runs only if it holds. */
+  readonly isOneTime?: true;
 }
 
 export interface ProjectPlan extends Node {

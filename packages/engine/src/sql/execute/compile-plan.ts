@@ -6,6 +6,7 @@ import { LongRows } from "#sql/bind/long-rows.ts";
 import { changesData } from "#sql/bind/plan-walk.ts";
 import type {
   AggregatePlan,
+  FilterPlan,
   InsertPlan,
   LimitPlan,
   LockRowsPlan,
@@ -35,6 +36,7 @@ import { LockRowsOperator } from "./lock-rows-operator.ts";
 import { onlyComputes, RecursiveOperator } from "./recursive-operator.ts";
 import { MeasuredOperator } from "./measure.ts";
 import { compileModify } from "./modify-operator.ts";
+import { OneTimeFilterOperator } from "./one-time-filter.ts";
 import { RowMaker } from "./operator.ts";
 import type { Compiled, Operator } from "./operator.ts";
 import { rowHasher } from "./row-hash.ts";
@@ -266,7 +268,9 @@ export class PlanCompiler implements ExpressionCompiler {
           plan.withOrdinality,
         );
       case "filter":
-        return new FilterOperator(plan, this.operator(plan.input), this.expression);
+        return plan.isOneTime === true
+          ? new OneTimeFilterOperator(this.expression(plan.condition), this.operator(plan.input))
+          : new FilterOperator(plan, this.operator(plan.input), this.expression);
       case "project":
         return new ProjectOperator(this.operator(plan.input), plan.expressions, this.expression);
       case "projectSet":
@@ -421,7 +425,7 @@ export class PlanCompiler implements ExpressionCompiler {
 
   #preferColumns(plan: QueryPlan): void {
     if (plan.kind === "scan") this.#columnScans.add(plan);
-    else if (plan.kind === "project") this.#preferColumns(plan.input);
+    else if (plan.kind === "project" || isOneTime(plan)) this.#preferColumns(plan.input);
     else if (plan.kind === "setOperation") {
       this.#preferColumns(plan.left);
       this.#preferColumns(plan.right);
@@ -445,6 +449,11 @@ export class PlanCompiler implements ExpressionCompiler {
   /** Where the rows are those of a table, or of one span of it, they need not be made. */
   #columnAggregate(plan: AggregatePlan): Operator | undefined {
     const { input } = plan;
+    if (input.kind === "filter" && input.isOneTime === true) {
+      const ofAll = this.#columnAggregate({ ...plan, input: input.input });
+      const ofNone = ofAll && new AggregateOperator(plan, new ValuesOperator([]), this.expression);
+      return ofAll && new OneTimeFilterOperator(this.expression(input.condition), ofAll, ofNone);
+    }
     if (input.kind !== "scan" || outerKeysOf(input).length > 0) return undefined;
     const reading = { isUnchecked: this.#uncheckedScans.has(input) };
     const scan =
@@ -525,6 +534,10 @@ function readsOneRow({ table, indexId, constraint, filter }: ScanPlan): boolean 
     constraint.anyOf === undefined &&
     constraint.equalities.length === primaryIndex.columnIds.length
   );
+}
+
+function isOneTime(plan: QueryPlan): plan is FilterPlan {
+  return plan.kind === "filter" && plan.isOneTime === true;
 }
 
 function typesOf(plan: QueryPlan): readonly number[] {

@@ -17,8 +17,8 @@ import { chooseScan, costOfScans, fullDemand, savingMin, type Demand } from "./c
 import { provideOrder } from "./elide-sorts.ts";
 import { isByWholeKeys } from "./estimate-keys.ts";
 import type { RowEstimator } from "./estimate-rows.ts";
-import { findFirstOfJoin, type FirstRows } from "./first-matches.ts";
-import { readGroupHeads } from "./group-heads.ts";
+import { findFirstRows, type FirstRows } from "./first-matches.ts";
+import { readGroupHeads, sortGroupHeads } from "./group-heads.ts";
 import { mergeProjects } from "./merge-projects.ts";
 import { isMinOrMax, readEnds } from "./min-max-by-index.ts";
 import { openIndexes, type OpenIndex } from "./open-indexes.ts";
@@ -90,7 +90,7 @@ class PathChooser {
   readonly #chosen = new Map<QueryPlan, { readonly demand: Demand; readonly plan: QueryPlan }>();
   /** Scans that have their index for the sake of an order. */
   readonly #settled = new Set<QueryPlan | undefined>();
-  /** Of the joins below the limits that are being planned. */
+  /** Of the sorts and joins below the limits that are being planned. */
   readonly #firstRows = new Map<QueryPlan, FirstRows>();
 
   /** Sides that it may still plan anew inside each other. */
@@ -214,7 +214,11 @@ class PathChooser {
     const merging = early && costOfMerging(early, this.#estimator);
     // A long list that many rows meet finds its first ones sooner as a filter, where an index has the order alone.
     if (early !== undefined && (merging === undefined || merging <= savingMin)) return early;
-    const whole = { ...plan, input: this.choose(plan.input, { ...demand, share: undefined }) };
+    const count = early === undefined ? this.#firstRows.get(plan)?.count : undefined;
+    const whole = (count && sortGroupHeads(plan, count, this.#estimator)) ?? {
+      ...plan,
+      input: this.choose(plan.input, { ...demand, share: undefined }),
+    };
     const wanted = share && { share: share(), costToBeat: merging ?? Infinity };
     const ordered = wanted && filterInOrder(plan, whole.input, this.#estimator, wanted);
     if (ordered === undefined) {
@@ -275,11 +279,11 @@ class PathChooser {
       Math.min(1, (estimator.wantedRows(plan) ?? Infinity) / estimator.rows(plan.input));
     const takesMany = !demand.isWriting && (estimator.count(plan.limit) ?? 0) >= manyRowsMin;
     const below = { ...demand, share: plan.limit && share, takesMany };
-    const first = findFirstOfJoin(plan);
-    if (first !== undefined) this.#firstRows.set(first.join, first);
+    const first = findFirstRows(plan);
+    for (const [node, rows] of first) this.#firstRows.set(node, rows);
     const input = this.choose(plan.input, below);
-    // The same join may stand elsewhere in the plan, too.
-    if (first !== undefined) this.#firstRows.delete(first.join);
+    // The same nodes may stand elsewhere in the plan, too.
+    for (const node of first.keys()) this.#firstRows.delete(node);
     return { ...plan, input };
   }
 
@@ -288,13 +292,13 @@ class PathChooser {
       ...plan,
       input: this.choose(plan.input, { ...demand, share }),
     });
-    const heads = readGroupHeads(plan, { estimator: this.#estimator, demand: fullDemand });
-    if (heads !== undefined) return heads;
-    if (!isMinOrMax(plan) || this.#options.readsAll === true || !this.#mayTry)
-      return below(undefined);
+    const ofAll = (): QueryPlan =>
+      readGroupHeads(plan, { estimator: this.#estimator, demand: fullDemand }) ?? below(undefined);
+    if (!isMinOrMax(plan) || this.#options.readsAll === true || !this.#mayTry) return ofAll();
     const share = (): number => 1 / this.#estimator.rows(plan.input);
     const early = below(share);
-    const chosen = readEnds(early) === early ? below(undefined) : early;
+    const chosen = readEnds(early) === early ? ofAll() : early;
+    if (chosen.kind !== "aggregate") return chosen;
     const input = this.#wholeInstead(plan.input, { ...demand, share }, () => {
       const end = readEnds(chosen).input;
       return end.kind === "limit" ? end.input : undefined;

@@ -13,26 +13,29 @@ import { hasSubquery, readsOnly } from "./expression-facts.ts";
 import { withGroupHeads } from "./group-heads.ts";
 import { isFixed, rowCount, rowsTaken } from "./row-counts.ts";
 
-/** Only the first `count` rows of the join, in the order of `keys`, bear on the result. */
+/** Only the first `count` rows of a node, in the order of `keys`, bear on the result. */
 export interface FirstRows {
-  readonly join: JoinPlan;
   readonly keys: readonly SortKey[];
   readonly count: Expression;
 }
 
-export function findFirstOfJoin(limit: LimitPlan): FirstRows | undefined {
-  const count = rowsTaken(limit);
+/** For the sort below the limit, and for the join below that. */
+export function findFirstRows(limit: LimitPlan): ReadonlyMap<QueryPlan, FirstRows> {
+  const found = new Map<QueryPlan, FirstRows>();
+  const taken = rowsTaken(limit);
   let sort = limit.input;
   while (sort.kind === "project") sort = sort.input;
-  if (count === undefined || !isFixed(count) || sort.kind !== "sort") return undefined;
-  const found = joinBelow(sort.input, sort.keys);
-  return found && { ...found, count: rowCount(count) };
+  if (taken === undefined || !isFixed(taken) || sort.kind !== "sort") return found;
+  const count = rowCount(taken);
+  const below = joinBelow(sort.input, sort.keys);
+  if (below !== undefined) found.set(below.join, { keys: below.keys, count });
+  return found.set(sort, { keys: sort.keys, count });
 }
 
 function joinBelow(
   plan: QueryPlan,
   keys: readonly SortKey[],
-): Omit<FirstRows, "count"> | undefined {
+): { readonly join: JoinPlan; readonly keys: readonly SortKey[] } | undefined {
   if (keys.some(({ expression }) => isVolatile(expression) || hasSubquery(expression))) {
     return undefined;
   }

@@ -111,13 +111,17 @@ const query = fc.oneof(
     .tuple(bounds, order, fc.constantFrom("", "LIMIT 3"))
     .map(([some, by, first]) => `SELECT * FROM events WHERE ${some} ORDER BY ${by} ${first}`),
   fc
-    .tuple(list, filter, order, page)
+    .tuple(fc.oneof(list, fc.constantFrom("true", "kind = '0'")), filter, order, page)
     .map(
       ([one, other, by, some]) =>
         `SELECT * FROM events WHERE ${one} AND ${other} ORDER BY ${by} ${some}`,
     ),
   fc
-    .tuple(list, filter, fc.constantFrom("seq", "day", "id"))
+    .tuple(
+      fc.oneof(list, fc.constantFrom("true", "kind = '0'")),
+      filter,
+      fc.constantFrom("seq", "day", "id"),
+    )
     .map(
       ([one, other, of]) => `SELECT min(${of}), max(${of}) FROM events WHERE ${one} AND ${other}`,
     ),

@@ -12,6 +12,7 @@ import type {
   FilterPlan,
   QueryPlan,
   ScanPlan,
+  SortPlan,
 } from "#sql/bind/query-plan.ts";
 import { int8Type } from "#sql/bind/type-ref.ts";
 import { isVolatile } from "#sql/bind/volatility.ts";
@@ -82,11 +83,24 @@ export function readGroupHeads(
   return heads && { ...plan, input: heads };
 }
 
+/** The sort over the first `count` rows of each group of an index that has its order behind another column. */
+export function sortGroupHeads(
+  sort: SortPlan,
+  count: Expression,
+  estimator: RowEstimator,
+): SortPlan | undefined {
+  const input = headsOf(sort.input, [{ on: [], keys: sort.keys, count }], false, {
+    estimator,
+    demand: fullDemand,
+  });
+  return input && { ...sort, input };
+}
+
 /** One end of each group for the least value, and the other for the greatest. Each is a row of the input, so none spoils another call's result. */
 function headsForAggregate(plan: AggregatePlan): readonly WantedHeads[] | undefined {
   const { groups: on, aggregates } = plan;
-  if (on.length === 0 || plan.groupingSets !== undefined) return undefined;
-  if (aggregates.length === 0) return [{ on, keys: [], count: one }];
+  if (plan.groupingSets !== undefined) return undefined;
+  if (aggregates.length === 0) return on.length === 0 ? undefined : [{ on, keys: [], count: one }];
   const keys = aggregates.flatMap((call) => keyOfEnd(call) ?? []);
   return keys.length === aggregates.length && keys.length <= 2
     ? keys.map((key) => ({ on, keys: [key], count: one }))
@@ -170,18 +184,28 @@ export function withGroupHeads(
   const parts = keyParts(scan, index);
   const places = on.map((one) => index.columnIds.indexOf(parts.idOf(one) ?? NaN));
   const searched = searchedWidth(constraint);
-  const width = searched + new Set(places.filter((place) => place >= searched)).size;
-  if (places.some((place) => place < 0 || place >= width)) return undefined;
-  const reverse = directionOf(scan, keys, width);
-  if (reverse === undefined || (width > searched && !canPassColumns(scan, width))) return undefined;
-  if (estimator.tableRows(scan.table) === undefined) return undefined;
-  const { searches } = estimator.keys(scan);
+  if (places.includes(-1) || estimator.tableRows(scan.table) === undefined) return undefined;
+  const grouped = Math.max(searched, ...places.map((place) => place + 1));
+  // One more column may stand before those of the order: `max(at)` is the greatest of those of all devices.
+  const width = [grouped, grouped + 1].find(
+    (one) => one <= index.columnIds.length && directionOf(scan, keys, one) !== undefined,
+  );
+  if (width === undefined || (width > searched && !canPassColumns(scan, width))) return undefined;
+  const reverse = directionOf(scan, keys, width) === true;
   const input = { ...scan, filter: undefined };
   const values = estimator.rows({ kind: "distinct", input, on, columns: scan.columns });
+  const isGrouped = (place: number) => places.includes(place);
+  const { searches } = estimator.keys(scan);
   const isSearchGrouped = [...index.columnIds.keys()]
     .slice(sharedWidth(constraint), searched)
-    .every((place) => places.includes(place));
-  const groupCount = width === searched ? searches : values * (isSearchGrouped ? 1 : searches);
+    .every(isGrouped);
+  const groupCount = index.columnIds
+    .slice(0, width)
+    .filter((_, place) => place >= searched && !isGrouped(place))
+    .reduce(
+      (product, id) => product * (estimator.valueCount(scan.table, id) ?? Infinity),
+      grouped === searched ? searches : values * (isSearchGrouped ? 1 : searches),
+    );
   const share = (groupCount * (estimator.count(count) ?? countGuess)) / estimator.rows(scan);
   if (share * gainFactorMin > 1) return undefined;
   const within = width > searched ? boundsBehind(scan, width)?.within : undefined;

@@ -21,6 +21,7 @@ import { limitEarly } from "./limit-early.ts";
 import { mapSubqueryPlans } from "./map-subquery-plans.ts";
 import { mergeProjects } from "./merge-projects.ts";
 import { minMaxByIndex } from "./min-max-by-index.ts";
+import { oneTimeFilters } from "./one-time-filters.ts";
 import { orderJoins } from "./order-joins.ts";
 import { postponeSubqueries } from "./postpone-subqueries.ts";
 import { postponeVolatile } from "./postpone-volatile.ts";
@@ -76,7 +77,7 @@ function* optimiseLevel(
     // How it is done: indexes, join algorithms, orders.
     withPaths,
     mergeProjects,
-    (input) => dropImplied(elideSorts(minMaxByIndex(input))),
+    (input) => oneTimeFilters(dropImplied(elideSorts(minMaxByIndex(input)))),
   ];
   let physical = plan;
   for (const pass of passes) {

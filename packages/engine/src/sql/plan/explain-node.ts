@@ -103,7 +103,10 @@ class PlanDescriber {
           ? this.#make(plan, "Result", "Result", [])
           : this.#over(plan, plan.input);
       case "filter":
-        return this.#over(plan, plan.input);
+        if (plan.isOneTime !== true) return this.#over(plan, plan.input);
+        return this.#make(plan, "Result", "Result", [plan.input], {
+          details: [{ name: "One-Time Filter", value: this.#show(plan.condition) }],
+        });
       case "scan":
         return this.#scan(plan);
       case "virtualScan":

@@ -95,12 +95,17 @@ export class NestedLoopOperator implements Operator {
   }
 
   async *run(frame: Frame): AsyncGenerator<Batch> {
-    const { left, right, condition } = this.#parts;
+    const { type, left, right, condition } = this.#parts;
     const { pacer } = frame.run;
     const output = new JoinOutput(this.#parts);
     const inner = await collectRows(right, frame, rowBytes);
     const isMatched = new Uint8Array(inner.rows.length);
+    const givesNone =
+      inner.rows.length === 0
+        ? type === "inner" || type === "semi" || type === "right"
+        : type === "anti" && condition === undefined;
     try {
+      if (givesNone) return;
       for await (const batch of left.run(frame)) {
         for (const leftRow of batch) {
           let hasMatch = false;
