@@ -164,9 +164,11 @@ const query = fc.oneof(
     ),
 );
 
-/** Later rows bear on what these give for the first ones. */
+/** Close to those queries, but other rows bear on what these give. */
 const ofAllRows = [
   "SELECT * FROM (SELECT id, row_number() OVER w AS n, lead(id) OVER w FROM events WINDOW w AS (PARTITION BY device ORDER BY seq)) e WHERE n = 1 ORDER BY id",
+  "SELECT id FROM events WHERE device = 0 AND kind > '' ORDER BY kind, day, id LIMIT 40",
+  "SELECT id FROM events WHERE (flag < 5) = true ORDER BY flag, id LIMIT 700",
   "SELECT device, max(seq), count(*) FROM events GROUP BY 1",
   "SELECT device, max(seq) FILTER (WHERE flag = 3) FROM events GROUP BY 1",
   "SELECT device, max(seq) FROM events GROUP BY ROLLUP (1)",

@@ -1,3 +1,4 @@
+import { once } from "#base/once.ts";
 import { tieBreakerIds } from "#catalog/covered-columns.ts";
 import { hasNoNulls, type IndexDescriptor } from "#catalog/descriptor.ts";
 import type { SortKey } from "#sql/bind/expression.ts";
@@ -43,14 +44,17 @@ export function orderedScan(
 
 /** `WHERE priority = 3 ORDER BY priority, created`: a column to which the filter gives one value has no part in the order. */
 function withoutFixed(keys: readonly SortKey[], scan: ScanPlan): readonly SortKey[] {
-  if (scan.filter === undefined) return keys;
+  const [parts, fixedIds] = [keyParts(scan), fixedByFilter(scan)];
+  return keys.filter(({ expression }) => !fixedIds.includes(parts.idOf(expression) ?? NaN));
+}
+
+function fixedByFilter(scan: ScanPlan): readonly number[] {
   const parts = keyParts(scan);
-  const fixedIds = conjunctsOf(scan.filter)
+  return conjunctsOf(scan.filter)
     .slice(0, fixingConditionsMax)
     .filter((one) => one.kind === "call" && one.fn.name === "=")
     .flatMap((one) => keyComparison(one, parts) ?? [])
     .flatMap(({ operator, columnId }) => (operator === "=" ? columnId : []));
-  return keys.filter(({ expression }) => !fixedIds.includes(parts.idOf(expression) ?? NaN));
 }
 
 function withEachIndex(scan: ScanPlan, isLimited: boolean): readonly ScanPlan[] {
@@ -136,6 +140,7 @@ export function directionOf(
   const mayRepeat = unique && from > fixedWidth;
   const sortedIds = mayRepeat ? columnIds : [...columnIds, ...tieBreakerIds(scan.table, index)];
   const fixed = new Set(columnIds.slice(0, fixedWidth));
+  const filteredIds = once(() => fixedByFilter(scan));
   let next = from;
   let reverse: boolean | undefined;
   const parts = keyParts(scan, index);
@@ -145,6 +150,8 @@ export function directionOf(
     if (fixed.has(columnId)) continue;
     // Every column of a unique index decides the order already.
     if (next === columnIds.length && unique && !mayRepeat && areAllNotNull(scan, columnIds)) break;
+    // A column in which the rows that pass the filter do not differ may stand in between.
+    while (columnId !== sortedIds[next] && filteredIds().includes(sortedIds[next] ?? NaN)) next++;
     if (columnId !== sortedIds[next]) return undefined;
     const stored = index.storesOrder === true ? index.columnOrders?.[next] : undefined;
     const isBackward = key.descending !== (stored?.descending ?? false);
