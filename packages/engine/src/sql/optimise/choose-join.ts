@@ -13,6 +13,7 @@ import { cost, manyRowsMin } from "./read-cost.ts";
 import { allOf, conjunctsOf } from "./conjuncts.ts";
 import type { RowEstimator } from "./estimate-rows.ts";
 import { failsOften, hasSubquery, readsOnly } from "./expression-facts.ts";
+import { atWorst, worstCaseFactorMax } from "./group-heads.ts";
 import { convertedJoinKey, fromRight, joinKey } from "./join-keys.ts";
 import type { JoinKey } from "./join-keys.ts";
 import { shiftOuter } from "./shift-outer.ts";
@@ -112,7 +113,9 @@ function forFirstRows(
     const lookup = lookupsOf(join, keys, rest)
       .map((one) => withFirstMatches(one, { ...first, keys: order }, estimator))
       .find((one) => one !== undefined);
-    if (lookup === undefined || join.right.kind !== "scan") return undefined;
+    if (lookup?.right.kind !== "scan" || join.right.kind !== "scan") return undefined;
+    const worst = lookupCost({ ...lookup, right: atWorst(lookup.right) }, estimator) ?? Infinity;
+    if (worst > worstCaseFactorMax * hashCost(join, estimator)) return undefined;
     if (!isLookupCheaper(join, lookup, estimator, demand)) return undefined;
     const left = choose(join.left, demand);
     // So many searches take longer than a plan for the values of a run, which `choose` lets those ask for.

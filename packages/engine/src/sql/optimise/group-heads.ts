@@ -25,7 +25,7 @@ import { conditionsBeyond } from "./index-conditions.ts";
 import { canPassColumns, directionOf, hasPlainSearches } from "./index-order.ts";
 import { keyParts } from "./key-parts.ts";
 import { lastRowNumber } from "./limit-early.ts";
-import { cost, manyRowsMin, readCost } from "./read-cost.ts";
+import { cost, manyRowsMin, readCost, type ReadCost } from "./read-cost.ts";
 import { boundsBehind } from "./skip-scan.ts";
 import { append } from "./split-alternatives.ts";
 
@@ -41,7 +41,7 @@ export interface WantedHeads {
 const countGuess = 10;
 const gainFactorMin = 2;
 /** The rows that pass a filter may all lie at the far ends of their groups, and statistics cannot tell. */
-const worstCaseFactorMax = 4;
+export const worstCaseFactorMax = 4;
 
 const one: Expression = { kind: "constant", value: 1n, result: int8Type };
 
@@ -134,11 +134,15 @@ function headsOf(
   if (plan.filter !== undefined && isVolatile(plan.filter)) return undefined;
   const { estimator, demand } = choosing;
   const scans = wanted.flatMap((heads) => cheapestHeads(plan, heads, estimator) ?? []);
-  const all = scans.length === wanted.length ? costOfAll(plan, isSorted, estimator) : undefined;
-  if (all === undefined) return undefined;
+  const read = scans.length === wanted.length ? costOfAll(plan, isSorted, estimator) : undefined;
+  if (read === undefined) return undefined;
+  const all = read.cost;
   const costOf = (scan: ScanPlan): number => readCost(scan, estimator)?.cost ?? Infinity;
-  const isSafe = (scan: ScanPlan): boolean =>
-    keepsAll(scan) || costOf(withoutCount(scan)) <= worstCaseFactorMax * all;
+  // Where another index may find few rows for some values, a run that finds many is planned anew, and comes here with them.
+  const isSafe = (scan: ScanPlan): boolean => {
+    const worst = atWorst(scan);
+    return worst === scan || (read.isKnown && costOf(worst) <= worstCaseFactorMax * all);
+  };
   const expected = scans.reduce((sum, scan) => sum + costOf(scan), 0);
   const pays = expected * gainFactorMin + savingMin < all * (demand.share?.() ?? 1);
   const branches: readonly QueryPlan[] = scans;
@@ -150,12 +154,16 @@ function ascending(expression: Expression): SortKey {
 }
 
 /** Of reading all rows in the best way, and of what is done with them. Undefined if they are few. */
-function costOfAll(scan: ScanPlan, isSorted: boolean, estimator: RowEstimator): number | undefined {
+function costOfAll(
+  scan: ScanPlan,
+  isSorted: boolean,
+  estimator: RowEstimator,
+): ReadCost | undefined {
   const chosen = chooseScan(scan, estimator, fullDemand);
   const read = costOfScans(chosen, estimator);
   if (read === undefined || read.rows < manyRowsMin) return undefined;
-  if (isSorted) return read.cost + estimator.rows(chosen) * cost.sorted;
-  return chosen === scan ? 2 * read.rows * cost.columnProbe : read.cost;
+  if (isSorted) return { ...read, cost: read.cost + estimator.rows(chosen) * cost.sorted };
+  return chosen === scan ? { ...read, cost: 2 * read.rows * cost.columnProbe } : read;
 }
 
 function cheapestHeads(
@@ -163,10 +171,17 @@ function cheapestHeads(
   wanted: WantedHeads,
   estimator: RowEstimator,
 ): ScanPlan | undefined {
-  return indexMatches(scan)
-    .flatMap((match) => withGroupHeads(useIndex(scan, match), wanted, estimator) ?? [])
-    .map((plan) => ({ plan, cost: readCost(plan, estimator)?.cost ?? Infinity }))
-    .toSorted((left, right) => left.cost - right.cost)[0]?.plan;
+  return (
+    indexMatches(scan)
+      .flatMap((match) => withGroupHeads(useIndex(scan, match), wanted, estimator) ?? [])
+      // Without groups, an index that has the order itself is for `presort` to weigh.
+      .filter(
+        ({ skipping, constraint }) =>
+          wanted.on.length > 0 || (skipping?.width ?? 0) > searchedWidth(constraint),
+      )
+      .map((plan) => ({ plan, cost: readCost(plan, estimator)?.cost ?? Infinity }))
+      .toSorted((left, right) => left.cost - right.cost)[0]?.plan
+  );
 }
 
 /**
@@ -212,14 +227,14 @@ export function withGroupHeads(
   return { ...scan, reverse, skipping: { width, count, within, expected: { groupCount, share } } };
 }
 
-/** Whether all entries that the scan does not skip pass its filter. */
-function keepsAll(scan: ScanPlan): boolean {
-  const { width = 0, within } = scan.skipping ?? {};
-  const answered = within && boundsBehind(scan, width)?.answered;
-  return conditionsBeyond(scan, indexOf(scan)).every((one) => answered?.has(one) === true);
-}
-
-function withoutCount({ skipping, ...scan }: ScanPlan): ScanPlan {
-  const expected = skipping && { ...skipping.expected, share: 1 };
-  return { ...scan, skipping: expected && { ...skipping, count: undefined, expected } };
+/** The scan as it reads if no group has enough rows that pass its filter; the same one if all pass that it does not skip. */
+export function atWorst(scan: ScanPlan): ScanPlan {
+  const { skipping } = scan;
+  const answered = skipping?.within && boundsBehind(scan, skipping.width)?.answered;
+  const keepsAll = conditionsBeyond(scan, indexOf(scan)).every(
+    (one) => answered?.has(one) === true,
+  );
+  if (skipping === undefined || keepsAll) return scan;
+  const expected = { ...skipping.expected, share: 1 };
+  return { ...scan, skipping: { ...skipping, count: undefined, expected } };
 }
