@@ -93,7 +93,7 @@ function shapeOf<Result>(plan: QueryPlan): Shape<Result> | undefined {
 }
 
 /** A `set_config` outside may change the time zone, or what `current_setting` gives, from row to row. */
-function hasChangedSettings({ context }: StatementRun): boolean {
+export function hasChangedSettings({ context }: StatementRun): boolean {
   return context instanceof StatementContext && context.hasChangedSettings;
 }
 

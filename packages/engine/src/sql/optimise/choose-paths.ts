@@ -27,6 +27,7 @@ import {
   costOfMerging,
   filterInOrder,
   firstScan,
+  joinWholeInstead,
   presort,
   presortWindow,
   readWholeInstead,
@@ -239,13 +240,22 @@ class PathChooser {
     { share, isWriting }: Demand,
     inOrder: () => QueryPlan | undefined,
   ): QueryPlan | undefined {
-    const scan = plan.kind === "project" ? plan.input : plan;
-    if (share === undefined || isWriting || scan.kind !== "scan" || scan.filter === undefined)
-      return undefined;
+    if (share === undefined || isWriting) return undefined;
+    const source = plan.kind === "project" ? plan.input : plan;
+    const isJoin = source.kind === "join" && this.#mayTry;
+    const scan = firstScan(source);
+    if (scan?.filter === undefined || (!isJoin && scan !== source)) return undefined;
     const ordered = inOrder();
-    // No listener hears of this trial.
-    const whole = ordered && choosePaths(plan, this.#estimator, { wantsOneRow: false });
-    const instead = ordered && whole && readWholeInstead(ordered, whole, this.#estimator, share);
+    if (ordered === undefined) return undefined;
+    // No listener hears of the trial for one table.
+    const instead = isJoin
+      ? joinWholeInstead(ordered, () => this.choose(plan, fullDemand), this.#estimator, share)
+      : readWholeInstead(
+          ordered,
+          choosePaths(plan, this.#estimator, { wantsOneRow: false }),
+          this.#estimator,
+          share,
+        );
     if (instead !== undefined && parametersOf([scan.filter]).length > 0) {
       this.#options.onGuess?.({ scan, isOpen: true, stopsEarly: false, rivals: [] });
     }

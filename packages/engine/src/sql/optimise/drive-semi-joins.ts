@@ -31,7 +31,10 @@ export function driveSemiJoins(
 
 function hasLargeTable(plan: QueryPlan, estimator: RowEstimator): boolean {
   if (plan.kind === "scan") return (estimator.tableRows(plan.table) ?? 0) >= manyRowsMin;
-  if (plan.kind !== "join" || plan.type !== "inner" || plan.isLateral) return false;
+  if (plan.kind !== "join" || plan.isLateral) return false;
+  // A left join may wait for the inner ones around it.
+  if (plan.type === "left") return hasLargeTable(plan.left, estimator);
+  if (plan.type !== "inner") return false;
   return hasLargeTable(plan.left, estimator) || hasLargeTable(plan.right, estimator);
 }
 

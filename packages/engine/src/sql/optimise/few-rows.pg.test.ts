@@ -296,6 +296,18 @@ const queries = [
     ),
   ),
   "WITH u AS MATERIALIZED (SELECT id FROM users WHERE id IN (7, 8)) SELECT p.id, (SELECT count(*) FROM u) FROM u JOIN posts p ON user_id = u.id",
+  // Hash joins that run again, with a side that stays the same, one that has the outer row, and one with another WITH query each time.
+  ...["JOIN", "LEFT JOIN", "RIGHT JOIN"].flatMap((join) =>
+    ["edges", "(SELECT * FROM edges WHERE id < u.team)", "mine"].map(
+      (side) =>
+        `SELECT id, (WITH mine AS MATERIALIZED (SELECT id, small FROM edges WHERE id <= u.team - 1)
+           SELECT count(*) + 100 * count(e.id) FROM posts p ${join} ${side} e ON e.id % 3 = p.id % 3 AND p.user_id = u.id
+           WHERE p.user_id = u.id OR p.id IS NULL) FROM users u WHERE id IN (7, 8, 21, 28, 29, 35)`,
+    ),
+  ),
+  "SELECT u.id, p.id FROM users u LEFT JOIN posts p ON user_id = u.id WHERE u.id IN (SELECT day FROM posts WHERE id BETWEEN 1300 AND 1310)",
+  "SELECT u.id, p.id FROM users u LEFT JOIN posts p ON user_id = u.id WHERE p.id IN (SELECT team FROM users WHERE id < 9)",
+  "SELECT p.id, team FROM posts p JOIN users u ON u.id = user_id WHERE score + 0 = 7 AND day = day ORDER BY p.id DESC LIMIT 30",
   "SELECT min(id), max(id), min(day), max(day) FROM posts",
   "SELECT min(id), max(id) FROM posts WHERE user_id = -1",
   "WITH gone AS (DELETE FROM posts WHERE id IN (SELECT id FROM posts ORDER BY score, id LIMIT 10) RETURNING id) TABLE gone ORDER BY 1",

@@ -1,6 +1,6 @@
 import type { QueryPlan } from "#sql/bind/query-plan.ts";
 import { inputsOf } from "#sql/bind/plan-walk.ts";
-import { planCost } from "./driven-joins.ts";
+import { planCost, runCost } from "./driven-joins.ts";
 import type { RowEstimator } from "./estimate-rows.ts";
 import { mapSubqueryPlans } from "./map-subquery-plans.ts";
 
@@ -11,12 +11,25 @@ import { mapSubqueryPlans } from "./map-subquery-plans.ts";
 export function fullCost(plan: QueryPlan, estimator: RowEstimator): number | undefined {
   if (!isEstimated(plan, estimator)) return undefined;
   const parts: (number | undefined)[] = [planCost(plan, estimator)];
+  const ofPage = subqueriesOfPage(plan);
   mapSubqueryPlans(plan, (subquery) => {
-    parts.push(subquery.isCorrelated ? undefined : fullCost(subquery.plan, estimator));
+    const runsOnce = !subquery.isCorrelated;
+    const each =
+      runsOnce || ofPage.has(subquery.plan) ? fullCost(subquery.plan, estimator) : undefined;
+    parts.push(each === undefined || runsOnce ? each : (runCost + each) * estimator.rows(plan));
     return subquery.plan;
   });
   const known = parts.filter((part) => part !== undefined);
   return known.length < parts.length ? undefined : known.reduce((sum, part) => sum + part);
+}
+
+/** The plans of those in the select list of a query that run for the rows that its LIMIT leaves. */
+function subqueriesOfPage(plan: QueryPlan): ReadonlySet<QueryPlan> {
+  const found = new Set<QueryPlan>();
+  if (plan.kind !== "project" || plan.input.kind !== "limit") return found;
+  const input: QueryPlan = { kind: "values", rows: [], columns: [] };
+  mapSubqueryPlans({ ...plan, input }, (subquery) => (found.add(subquery.plan), subquery.plan));
+  return found;
 }
 
 /** A recursion under a limit may have no end. */

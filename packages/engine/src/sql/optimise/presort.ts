@@ -15,6 +15,7 @@ import { typeOfColumn } from "#sql/bind/type-ref.ts";
 import { isVolatile } from "#sql/bind/volatility.ts";
 import { givesRowsEarly, windowOrder } from "#sql/bind/window-reach.ts";
 import { costOfScans } from "./choose-scan.ts";
+import { planCost } from "./driven-joins.ts";
 import { keysBelow, provideOrder } from "./elide-sorts.ts";
 import type { RowEstimator } from "./estimate-rows.ts";
 import { hasSubquery } from "./expression-facts.ts";
@@ -122,6 +123,33 @@ export function readWholeInstead(
   return Math.max(search.cost, search.rows) * share() > wholeFactorMin * all.cost
     ? { ...whole, givesNoOrder: true }
     : undefined;
+}
+
+/** The same for joins, whose first table is read in the order of `ordered`. `whole` makes the plan for all rows. */
+export function joinWholeInstead(
+  ordered: QueryPlan,
+  whole: () => QueryPlan,
+  estimator: RowEstimator,
+  share: () => number,
+): QueryPlan | undefined {
+  const scan = firstScan(ordered);
+  if (scan?.filter === undefined || scan.constraint !== undefined) return undefined;
+  if (scan.indexId === scan.table.primaryIndex.id && !scan.reverse) return undefined;
+  const read = readCost(scan, estimator);
+  const search = read === undefined ? 0 : Math.max(read.cost, read.rows) * share();
+  if (search < wholeFactorMin * cost.wholeRow * Math.max(manyRowsMin, read?.rows ?? 0))
+    return undefined;
+  const instead = withoutOrders(whole());
+  return search > wholeFactorMin * planCost(instead, estimator) ? instead : undefined;
+}
+
+function withoutOrders(plan: QueryPlan): QueryPlan {
+  if (plan.kind === "project" || plan.kind === "filter")
+    return { ...plan, input: withoutOrders(plan.input) };
+  if (plan.kind === "join") return { ...plan, left: withoutOrders(plan.left) };
+  return plan.kind === "scan" && plan.constraint === undefined
+    ? { ...plan, givesNoOrder: true }
+    : plan;
 }
 
 /** The scan whose order the plan's rows can keep. */

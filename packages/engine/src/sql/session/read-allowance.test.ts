@@ -36,6 +36,10 @@ test.each([
   [`SELECT id FROM orders WHERE ${isEmpty} ORDER BY day LIMIT 2 OFFSET 1`, "4002,4003"],
   [`SELECT EXISTS (SELECT FROM orders WHERE total < 3900 AND ${isEmpty})`, "f"],
   ["SELECT id FROM orders WHERE total < 900 ORDER BY day DESC LIMIT 2", "899,898"],
+  [
+    `SELECT (SELECT id FROM items WHERE order_id = orders.id - 9) FROM orders WHERE ${isEmpty} ORDER BY day LIMIT 2`,
+    "3992,3993",
+  ],
   ["SELECT max(day) FROM orders WHERE total < 900", "899"],
 ])("rows at the far end are found by the plan for all rows: %s", async (text, values) => {
   expect(await valuesOf(text)).toBe(values);

@@ -25,6 +25,7 @@ import {
   NestedLoopOperator,
   type JoinParts,
 } from "./join-operator.ts";
+import { KeptSide } from "./kept-side.ts";
 import { WideningJoinOperator, type JoinOf } from "./widening-join-operator.ts";
 
 export function compileJoin(plan: JoinPlan, compiler: PlanCompiler): Operator {
@@ -78,6 +79,7 @@ function hashJoinOf(plan: JoinPlan, compiler: PlanCompiler): JoinOf {
     key,
     rightBlockKeys: compileBlockMaker(rightKeys, compiler.expression),
     overBlocks: blockJoin(plan, key, compiler.expression),
+    keptSide: new KeptSide(plan),
     keepsOrder: plan.keepsOrder === true,
   };
   const leftColumns = keyColumnsOf(leftKeys, "hash");

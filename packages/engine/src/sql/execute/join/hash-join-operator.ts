@@ -12,9 +12,11 @@ import { RowSorter } from "#sql/execute/row-sorter.ts";
 import type { RowKey } from "#sql/execute/row-table.ts";
 import { Partitions, type Partition } from "#sql/execute/spill/partitions.ts";
 import type { SpillSpace } from "#runtime/spill-space.ts";
+import { inBatches } from "#sql/execute/short-run.ts";
 import { ticksOfRow } from "#sql/execute/ticks.ts";
 import { BlockProbe, type BlockJoin } from "./block-probe.ts";
 import { JoinOutput, type JoinParts } from "./join-operator.ts";
+import type { KeptSide } from "./kept-side.ts";
 import { RightRows } from "./right-rows.ts";
 
 export interface HashKeys {
@@ -26,6 +28,7 @@ export interface HashKeys {
   /** Undefined if the left side has to come in rows. */
   readonly overBlocks: BlockJoin | undefined;
   readonly rightBlockKeys: BlockMaker;
+  readonly keptSide: KeptSide;
 }
 
 /** A right side that memory does not hold. */
@@ -64,7 +67,9 @@ export class HashJoinOperator implements Operator {
     const blocks = this.#joinBlocks(frame);
     if (blocks !== undefined) return asBatches(blocks, frame.run.pacer);
     const left = keyed(this.#parts.left.run(frame), this.#keys.left, frame);
-    return this.#join(left, this.#rightSide(frame), frame, 0);
+    const kept = this.#keys.keptSide.find(frame);
+    if (kept === undefined) return this.#join(left, this.#rightSide(frame), frame, 0);
+    return kept.keys.size === 0 && this.#needsMatch ? inBatches() : this.#probe(left, kept, frame);
   }
 
   runBlocks(frame: Frame): Blocks | undefined {
@@ -118,6 +123,7 @@ export class HashJoinOperator implements Operator {
     const keepsNulls = this.#parts.type === "right" || this.#parts.type === "full";
     let kept = this.#newRightRows(frame);
     let divided: Divided | undefined;
+    let isHandedOver = false;
     try {
       for await (const { rows, keys: keyRows } of right) {
         const hashes = kept.keys.lookAhead(keyRows);
@@ -143,6 +149,8 @@ export class HashJoinOperator implements Operator {
         if (pause !== undefined) await pause;
       }
       if (divided === undefined) {
+        const isWholeForRows = depth === 0 && probeBlocks === undefined;
+        isHandedOver = isWholeForRows && this.#keys.keptSide.offer(kept, frame);
         if (kept.keys.size === 0 && this.#needsMatch) return;
         yield* probeBlocks?.(kept) ?? this.#probe(left, kept, frame);
         yield* this.#unmatched(kept, frame);
@@ -150,7 +158,7 @@ export class HashJoinOperator implements Operator {
         yield* this.#inLeftOrder(this.#joinParts(numbered(left), divided, frame, depth), frame);
       } else yield* this.#joinParts(left, divided, frame, depth);
     } finally {
-      kept.memory.release();
+      if (!isHandedOver) kept.memory.release();
       await divided?.right.close();
     }
   }
