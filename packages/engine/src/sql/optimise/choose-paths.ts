@@ -1,5 +1,5 @@
 import { allSteps } from "#base/steps.ts";
-import type { Expression } from "#sql/bind/expression.ts";
+import type { Expression, SortKey } from "#sql/bind/expression.ts";
 import { parametersOf } from "#sql/bind/parameter-values.ts";
 import { filtered } from "#sql/bind/plan-steps.ts";
 import { inputsOf, mapInputs } from "#sql/bind/plan-walk.ts";
@@ -27,6 +27,7 @@ import {
   costOfMerging,
   filterInOrder,
   firstScan,
+  isOrderWorthIt,
   joinWholeInstead,
   presort,
   presortWindow,
@@ -210,7 +211,14 @@ class PathChooser {
   #cheapestSort(plan: SortPlan, demand: Demand): SortPlan {
     const { share } = demand;
     const pays = (sort: SortPlan) => sort.presortedCount === undefined || this.#pays(sort, demand);
-    const tried = share && presort(plan, this.#estimator, (input) => this.choose(input, demand));
+    const tried =
+      share &&
+      presort(
+        plan,
+        this.#estimator,
+        (input) => this.choose(input, demand),
+        (input, keys) => this.#inOrder(input, keys, demand, share()),
+      );
     const early = tried && pays(tried) ? tried : undefined;
     const merging = early && costOfMerging(early, this.#estimator);
     // A long list that many rows meet finds its first ones sooner as a filter, where an index has the order alone.
@@ -232,6 +240,21 @@ class PathChooser {
     // A join may have turned its sides round, and lost the order.
     const chosen = withFirstKeys(plan, this.choose(ordered.input, demand), this.#estimator);
     return chosen !== undefined && pays(chosen) ? chosen : (early ?? whole);
+  }
+
+  #inOrder(
+    plan: QueryPlan,
+    keys: readonly SortKey[],
+    demand: Demand,
+    share: number,
+  ): QueryPlan | undefined {
+    const ordered = firstScan(plan) && provideOrder(plan, keys, true);
+    if (ordered === undefined) return undefined;
+    const whole = this.choose(plan, { ...demand, share: undefined });
+    if (!isOrderWorthIt(ordered, whole, this.#estimator, { share, costToBeat: Infinity }))
+      return undefined;
+    this.#settled.add(firstScan(ordered));
+    return this.choose(ordered, demand);
   }
 
   /** `plan` has no paths yet. `inOrder` gives it as the later rules would have it read. */

@@ -1,7 +1,7 @@
 import { once } from "#base/once.ts";
 import { tieBreakerIds } from "#catalog/covered-columns.ts";
 import { hasNoNulls, type IndexDescriptor } from "#catalog/descriptor.ts";
-import type { SortKey } from "#sql/bind/expression.ts";
+import type { Expression, SortKey } from "#sql/bind/expression.ts";
 import { answersAlone } from "#sql/bind/pinned-columns.ts";
 import { searchedWidth, type ScanPlan } from "#sql/bind/query-plan.ts";
 import { findEqualValueDecoder } from "#sql/types/key-codec.ts";
@@ -12,8 +12,7 @@ import { keyComparison } from "./key-comparisons.ts";
 import { keyParts } from "./key-parts.ts";
 import { isOrdered } from "./match-index.ts";
 
-/** So many conditions of a filter are looked at for each order that is tried. */
-const fixingConditionsMax = 32;
+const plainConditionsMax = 32;
 
 /** The scan giving its rows in this order, or undefined. `isLimited` is as for `provideOrder`. */
 export function orderedScan(
@@ -50,11 +49,18 @@ function withoutFixed(keys: readonly SortKey[], scan: ScanPlan): readonly SortKe
 
 function fixedByFilter(scan: ScanPlan): readonly number[] {
   const parts = keyParts(scan);
-  return conjunctsOf(scan.filter)
-    .slice(0, fixingConditionsMax)
-    .filter((one) => one.kind === "call" && one.fn.name === "=")
+  return plainConditions(scan)
     .flatMap((one) => keyComparison(one, parts) ?? [])
     .flatMap(({ operator, columnId }) => (operator === "=" ? columnId : []));
+}
+
+/** Those of the scan's filter that are quick to look at, as is done for each index and each order that is tried. */
+export function plainConditions({ filter }: ScanPlan): readonly Expression[] {
+  return conjunctsOf(filter)
+    .slice(0, plainConditionsMax)
+    .filter(
+      (one) => one.kind === "call" && one.args.every(({ kind }) => kind !== "in" && kind !== "or"),
+    );
 }
 
 function withEachIndex(scan: ScanPlan, isLimited: boolean): readonly ScanPlan[] {

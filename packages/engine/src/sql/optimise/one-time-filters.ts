@@ -1,6 +1,6 @@
 /*
  * A condition that reads no row, as a check of the user's rights does, holds for all rows or for none. So it is tested once, before
- * anything is read. This is the last rule: the others find such conditions in their scans, where they are in nobody's way.
+ * anything is read. This comes late: the other rules find such conditions in their scans, where they are in nobody's way.
  */
 
 import type { Expression } from "#sql/bind/expression.ts";
@@ -10,12 +10,13 @@ import type { JoinPlan, QueryPlan, ScanPlan } from "#sql/bind/query-plan.ts";
 import { isVolatile } from "#sql/bind/volatility.ts";
 import { allOf, conjunctsOf } from "./conjuncts.ts";
 import { indexOf, isByWholeKeys } from "./estimate-keys.ts";
-import { hasSubquery, readsOnly } from "./expression-facts.ts";
+import { hasSubquery, readsOnly, sizeOf } from "./expression-facts.ts";
 import { keyComparison } from "./key-comparisons.ts";
 import { keyParts } from "./key-parts.ts";
 
 /** A longer filter is left as it is: to look through it would be a step of its own. */
 const conditionsMax = 64;
+const comparedPartsMax = 1_000;
 
 /** They go up as far as no rows below mean no rows above, so that they separate no nodes that are run together. */
 export function oneTimeFilters(plan: QueryPlan): QueryPlan {
@@ -81,7 +82,8 @@ function withoutRow(
   if (readsOnly(condition, () => false)) return isVolatile(condition) ? undefined : condition;
   const equalities =
     scan.constraint?.points === undefined ? scan.constraint?.equalities : undefined;
-  if (all.length + (equalities?.length ?? 0) < 2 || condition.kind === "or") return undefined;
+  if (all.length + (equalities?.length ?? 0) < 2 || sizeOf(condition) > comparedPartsMax)
+    return undefined;
   const parts = keyParts(scan);
   const columnId = keyComparison(condition, parts)?.columnId;
   if (columnId === undefined) return undefined;

@@ -28,6 +28,7 @@ import { postponeVolatile } from "./postpone-volatile.ts";
 import { pruneColumns } from "./prune-columns.ts";
 import { pushFilters } from "./push-filters.ts";
 import { requireLockable } from "./require-lockable.ts";
+import { subqueriesLast } from "./subqueries-last.ts";
 import { subqueryJoinKeys } from "./subquery-join-keys.ts";
 import { unnestAggregates } from "./unnest-aggregates.ts";
 import { unnestSubqueries } from "./unnest-subqueries.ts";
@@ -77,7 +78,8 @@ function* optimiseLevel(
     // How it is done: indexes, join algorithms, orders.
     withPaths,
     mergeProjects,
-    (input) => oneTimeFilters(dropImplied(elideSorts(minMaxByIndex(input)))),
+    (input) => dropImplied(elideSorts(minMaxByIndex(input))),
+    (input) => subqueriesLast(oneTimeFilters(input)),
   ];
   let physical = plan;
   for (const pass of passes) {

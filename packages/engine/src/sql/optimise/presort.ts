@@ -32,18 +32,33 @@ const wholeFactorMin = 1.5;
 /** Gives a plan the paths for a reader that stops early. */
 type ChooseEarly = (plan: QueryPlan) => QueryPlan;
 
+/** The same in this order, although another index answers its conditions; undefined where that is not worth it. */
+type ChooseInOrder = (plan: QueryPlan, keys: readonly SortKey[]) => QueryPlan | undefined;
+
+/** The share of the rows that a limit takes, and what they cost in another way that stops early. */
+interface Wanted {
+  readonly share: number;
+  readonly costToBeat: number;
+}
+
 /** The sort over an input that need not be read to its end; undefined if no index gives one. */
 export function presort(
   sort: SortPlan,
   estimator: RowEstimator,
   choose: ChooseEarly,
+  chooseInOrder: ChooseInOrder,
 ): SortPlan | undefined {
   const early = choose(sort.input);
   const ordered = withFirstKeys(sort, early, estimator);
   if (ordered !== undefined)
     return ordered.presortedCount === undefined ? { ...sort, input: early } : ordered;
   const [first] = sort.keys;
-  const input = first && groupsInOrder(sort.input, first, estimator, choose);
+  const rowsInOrder = (plan: QueryPlan, key: SortKey): QueryPlan | undefined => {
+    const found = inOrder(choose(plan), [key], estimator);
+    const other = found === undefined ? chooseInOrder(plan, [key]) : undefined;
+    return found ?? (other && inOrder(other, [key], estimator));
+  };
+  const input = first && groupsInOrder(sort.input, first, rowsInOrder);
   return input && { ...sort, input, presortedCount: 1 };
 }
 
@@ -55,21 +70,27 @@ export function filterInOrder(
   sort: SortPlan,
   chosen: QueryPlan,
   estimator: RowEstimator,
-  { share, costToBeat }: { readonly share: number; readonly costToBeat: number },
+  wanted: Wanted,
 ): SortPlan | undefined {
   const early = firstScan(sort.input) && withFirstKeys(sort, sort.input, estimator);
-  const ordered = early?.input;
-  const [all, sorting] = [ordered && firstScan(ordered), chosen].map(
+  return early && isOrderWorthIt(early.input, chosen, estimator, wanted) ? early : undefined;
+}
+
+export function isOrderWorthIt(
+  ordered: QueryPlan,
+  chosen: QueryPlan,
+  estimator: RowEstimator,
+  { share, costToBeat }: Wanted,
+): boolean {
+  const [all, sorting] = [firstScan(ordered), chosen].map(
     (plan) => plan && costOfScans(plan, estimator),
   );
-  if (all === undefined || sorting?.isKnown !== true || sorting.rows < manyRowsMin)
-    return undefined;
+  if (all === undefined || sorting?.isKnown !== true || sorting.rows < manyRowsMin) return false;
   // Under a limit, a table is read in columns only forwards, and not from its start.
   const allCost = Math.max(all.cost, all.rows);
   const sortingCost = sorting.cost + estimator.rows(chosen) * cost.kept;
   const isSafe = allCost <= worstCaseFactorMax * sortingCost;
-  const costMax = Math.min(sortingCost / gainFactorMin, costToBeat);
-  return isSafe && allCost * share < costMax ? early : undefined;
+  return isSafe && allCost * share < Math.min(sortingCost / gainFactorMin, costToBeat);
 }
 
 /** What the first rows cost at least where the sort would merge searches for them; undefined if it would not. */
@@ -192,20 +213,17 @@ function inOrder(
 function groupsInOrder(
   plan: QueryPlan,
   key: SortKey,
-  estimator: RowEstimator,
-  choose: ChooseEarly,
+  rowsInOrder: (plan: QueryPlan, key: SortKey) => QueryPlan | undefined,
 ): QueryPlan | undefined {
   switch (plan.kind) {
     case "project":
     case "filter": {
       const below = plan.kind === "project" ? keysBelow(plan, [key])?.[0] : key;
-      const input = below && groupsInOrder(plan.input, below, estimator, choose);
+      const input = below && groupsInOrder(plan.input, below, rowsInOrder);
       return input && { ...plan, input };
     }
     case "distinct":
-      return plan.on === undefined
-        ? groupsInOrder(asAggregate(plan), key, estimator, choose)
-        : undefined;
+      return plan.on === undefined ? groupsInOrder(asAggregate(plan), key, rowsInOrder) : undefined;
     case "aggregate": {
       if (plan.groupingSets !== undefined || key.expression.kind !== "column") return undefined;
       const { slot } = key.expression;
@@ -213,7 +231,7 @@ function groupsInOrder(
       if (expression === undefined || isVolatile(expression) || hasSubquery(expression)) {
         return undefined;
       }
-      const input = inOrder(choose(plan.input), [{ ...key, expression }], estimator);
+      const input = rowsInOrder(plan.input, { ...key, expression });
       return input && { ...plan, input, presortedGroup: slot };
     }
     default:

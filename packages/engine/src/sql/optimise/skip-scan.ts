@@ -7,11 +7,10 @@ import type { Expression } from "#sql/bind/expression.ts";
 import { searchedWidth, type KeyConstraint, type ScanPlan } from "#sql/bind/query-plan.ts";
 import { isVolatile } from "#sql/bind/volatility.ts";
 import { useIndex } from "./choose-index.ts";
-import { conjunctsOf } from "./conjuncts.ts";
 import { indexOf } from "./estimate-keys.ts";
 import type { RowEstimator } from "./estimate-rows.ts";
 import { comparisonsOf } from "./implied-bounds.ts";
-import { canPassColumns, hasPlainSearches } from "./index-order.ts";
+import { canPassColumns, hasPlainSearches, plainConditions } from "./index-order.ts";
 import { isNoList } from "./key-comparisons.ts";
 import { keyParts } from "./key-parts.ts";
 import { matchIndex, type IndexMatch } from "./match-index.ts";
@@ -44,12 +43,13 @@ export function boundsBehind(
 ):
   | { readonly within: KeyConstraint; readonly answered: ReadonlySet<Expression | undefined> }
   | undefined {
-  if (scan.filter === undefined || isVolatile(scan.filter)) return undefined;
+  if (scan.filter === undefined) return undefined;
   const index = indexOf(scan);
   // For the values of an outer row, a hash table is better: see `RepeatedScan`.
-  const comparisons = comparisonsOf(conjunctsOf(scan.filter), keyParts(scan, index)).filter(
+  const comparisons = comparisonsOf(plainConditions(scan), keyParts(scan, index)).filter(
     (one) => isNoList(one) && one.continuedIn === undefined && one.values.every(isFixed),
   );
   const { constraint, answered } = matchIndex(indexBehind(index, width), [], comparisons);
-  return constraint && { within: constraint, answered };
+  if (constraint === undefined || isVolatile(scan.filter)) return undefined;
+  return { within: constraint, answered };
 }

@@ -26,6 +26,7 @@ import { joinKey } from "./join-keys.ts";
 import { pushFilters } from "./push-filters.ts";
 import { manyRowsMin } from "./read-cost.ts";
 import { lowered, shiftOuterPlan } from "./shift-outer.ts";
+import { splitAtSubqueries } from "./subqueries-last.ts";
 
 /** Cost of running a subquery once if an index answers its condition, in rows of a scan. */
 const indexedRunCostRows = 40;
@@ -90,7 +91,9 @@ function unnestIn(
       const scansMuch = mayReadLargeTable(shape.input, estimator) && !isIndexed(shape);
       if (!scansMuch || rows() <= scansMax) return undefined;
     }
-    return isWorthIt(outer, shape, estimator) ? joinGroups(outer, subquery, shape) : undefined;
+    // In a join, the subquery may be run for all rows of its table, whatever the other conditions leave.
+    const outerRows = plan.input.kind === "scan" ? rows() : estimator.rows(outer);
+    return isWorthIt(outerRows, shape, estimator) ? joinGroups(outer, subquery, shape) : undefined;
   };
   const joins = new SubqueryJoins(plan.input, joinFor);
   // An aggregate may have a FILTER.
@@ -171,8 +174,8 @@ function evaluatedRows(
   plan: ProjectPlan | FilterPlan | AggregatePlan,
   estimator: RowEstimator,
 ): number {
-  const first =
-    plan.kind === "filter" ? conjunctsOf(plan.condition).filter((one) => !hasSubquery(one)) : [];
+  const { early } = splitAtSubqueries(plan.kind === "filter" ? conjunctsOf(plan.condition) : []);
+  const first = early.filter((one) => !hasSubquery(one));
   return estimator.rows(pushFilters(filtered(plan.input, allOf(first))));
 }
 
@@ -389,11 +392,10 @@ function correlationKey(condition: Expression): CorrelationKey | undefined {
 
 /** Computing all groups costs one pass over both sides; the subquery costs one run for each outer row. */
 function isWorthIt(
-  outer: QueryPlan,
+  outerRows: number,
   { keys, input }: CorrelatedRows,
   estimator: RowEstimator,
 ): boolean {
-  const outerRows = estimator.rows(outer);
   const innerRows = estimator.rows(input);
   const scan = input.kind === "filter" ? input.input : input;
   if (scan.kind !== "scan" || !isIndexed({ keys, input }))
