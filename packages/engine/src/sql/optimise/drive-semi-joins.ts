@@ -3,9 +3,10 @@ import { mapColumns } from "#sql/bind/expression-walk.ts";
 import { mapInputs } from "#sql/bind/plan-walk.ts";
 import type { JoinPlan, OutputColumn, QueryPlan } from "#sql/bind/query-plan.ts";
 import { outputColumn, typeOfColumn } from "#sql/bind/type-ref.ts";
+import { isVolatile } from "#sql/bind/volatility.ts";
 import { allOf, conjunctsOf } from "./conjuncts.ts";
 import type { RowEstimator } from "./estimate-rows.ts";
-import { readsAny } from "./expression-facts.ts";
+import { failsOften, readsAny } from "./expression-facts.ts";
 import { joinKey } from "./join-keys.ts";
 import { cost, manyRowsMin } from "./read-cost.ts";
 
@@ -21,12 +22,28 @@ export function driveSemiJoins(
   const stopsEarly = plan.kind === "limit" || (isLimited && plan.kind !== "aggregate");
   const mapped = mapInputs(plan, (input) => driveSemiJoins(input, estimator, stopsEarly));
   if (mapped.kind !== "join" || mapped.type !== "semi" || mapped.isLateral) return mapped;
-  if (!hasLargeTable(mapped.left, estimator)) return mapped;
-  const keyRows = estimator.rows(mapped.right);
+  return driven(mapped, estimator, isLimited) ?? mapped;
+}
+
+function driven(
+  join: JoinPlan,
+  estimator: RowEstimator,
+  isLimited: boolean,
+): QueryPlan | undefined {
+  const { left, condition } = join;
+  // What has stayed above a left join, as `b.id IS NULL` does, may wait for the keys as well.
+  if (left.kind === "filter") {
+    if (isVolatile(left.condition) || condition === undefined || failsOften(condition))
+      return undefined;
+    const input = driven({ ...join, left: left.input }, estimator, isLimited);
+    return input && { ...left, input };
+  }
+  if (!hasLargeTable(left, estimator)) return undefined;
+  const keyRows = estimator.rows(join.right);
   // Under a limit, the semi join may have its rows long before many keys are even read.
-  if (isLimited && keyRows >= manyRowsMin) return mapped;
-  const isCheaper = keyRows * cost.fetch < estimator.rows(mapped.left) * cost.wholeRow;
-  return (isCheaper ? withDistinctKeys(mapped) : undefined) ?? mapped;
+  if (isLimited && keyRows >= manyRowsMin) return undefined;
+  const isCheaper = keyRows * cost.fetch < estimator.rows(left) * cost.wholeRow;
+  return isCheaper ? withDistinctKeys(join) : undefined;
 }
 
 function hasLargeTable(plan: QueryPlan, estimator: RowEstimator): boolean {

@@ -63,11 +63,17 @@ export function planCost(plan: QueryPlan, estimator: RowEstimator): number {
     const each = planCost(plan.right, estimator) + (plan.isLateral ? runCost : 0);
     return planCost(plan.left, estimator) + estimator.rows(plan.left) * each;
   }
-  const own = inputsOf(plan).length === 0 ? estimator.rows(plan) : 0;
+  const makesRows = inputsOf(plan).length === 0 || plan.kind === "aggregate";
+  const each = sortsAll(plan) ? cost.sorted : cost.probe;
   return inputsOf(plan).reduce(
-    (sum, input) => sum + planCost(input, estimator) + estimator.rows(input) * cost.probe,
-    own,
+    (sum, input) => sum + planCost(input, estimator) + estimator.rows(input) * each,
+    makesRows ? estimator.rows(plan) : 0,
   );
+}
+
+function sortsAll(plan: QueryPlan): boolean {
+  if (plan.kind === "sort") return (plan.limitHint ?? plan.presortedCount) === undefined;
+  return plan.kind === "window" && plan.presortedCount === undefined;
 }
 
 export function readsLargeTable(plan: QueryPlan, estimator: RowEstimator): boolean {

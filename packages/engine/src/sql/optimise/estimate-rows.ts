@@ -7,6 +7,7 @@ import {
 import type { Expression } from "#sql/bind/expression.ts";
 import { pushesLeftRow } from "#sql/bind/plan-walk.ts";
 import type {
+  FilterPlan,
   FunctionScanPlan,
   JoinPlan,
   LimitPlan,
@@ -27,6 +28,7 @@ import { hasKeyIn } from "./idle-joins.ts";
 import { conditionsBeyond, predicateOf } from "./index-conditions.ts";
 import { joinKey } from "./join-keys.ts";
 import { knownItems, knownValue, type KnownRun } from "./known-values.ts";
+import { lastRowNumber } from "./row-counts.ts";
 import { guessedShare, isEquality, selectivity, slotOf } from "./selectivity.ts";
 import { ValueShares } from "./value-shares.ts";
 
@@ -175,7 +177,10 @@ export class RowEstimator {
       case "functionScan":
         return Math.max(...plan.calls.map((call) => this.#functionRows(call)));
       case "filter":
-        return this.rows(plan.input) * this.#selectivity(plan.condition, plan.input);
+        return (
+          this.#firstOfPartitions(plan) ??
+          this.rows(plan.input) * this.#selectivity(plan.condition, plan.input)
+        );
       case "project":
       case "sort":
       case "lockRows":
@@ -218,6 +223,16 @@ export class RowEstimator {
       case "modify":
         return this.rows(plan.modify.source);
     }
+  }
+
+  /** `row_number() OVER (PARTITION BY a) <= 3` leaves three rows for each `a`. */
+  #firstOfPartitions({ input, condition }: FilterPlan): number | undefined {
+    if (input.kind !== "window" || input.partitionBy.length === 0) return undefined;
+    const count = this.count(lastRowNumber(condition, input));
+    const groups = count && this.#groups(input.input, input.partitionBy.map(slotOf));
+    if (count === undefined || groups === undefined) return undefined;
+    const others = conjunctsOf(condition).filter((one) => lastRowNumber(one, input) === undefined);
+    return Math.min(this.rows(input), groups * count) * this.#selectivity(allOf(others), input);
   }
 
   #scanRows(scan: ScanPlan): number {

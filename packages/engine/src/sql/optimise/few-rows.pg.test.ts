@@ -309,6 +309,8 @@ const queries = [
   "SELECT u.id, p.id FROM users u LEFT JOIN posts p ON user_id = u.id WHERE p.id IN (SELECT team FROM users WHERE id < 9)",
   "SELECT p.id, team FROM posts p JOIN users u ON u.id = user_id WHERE score + 0 = 7 AND day = day ORDER BY p.id DESC LIMIT 30",
   "SELECT p.id, count(u.id) FROM posts p LEFT JOIN users u ON u.team = p.day % 9 WHERE p.day = 90 GROUP BY p.id ORDER BY p.id DESC LIMIT 3",
+  "SELECT u.id FROM users u LEFT JOIN posts p ON user_id = u.id WHERE p.id IS NULL AND u.id IN (SELECT day FROM posts WHERE id BETWEEN 1300 AND 1330)",
+  "SELECT u.id, p.id FROM users u JOIN (SELECT *, row_number() OVER (PARTITION BY user_id ORDER BY id) AS n FROM posts) p ON user_id = u.id AND n < 3 ORDER BY 1, 2 LIMIT 5",
   "SELECT min(id), max(id), min(day), max(day) FROM posts",
   "SELECT min(id), max(id) FROM posts WHERE user_id = -1",
   "WITH gone AS (DELETE FROM posts WHERE id IN (SELECT id FROM posts ORDER BY score, id LIMIT 10) RETURNING id) TABLE gone ORDER BY 1",

@@ -24,8 +24,8 @@ import type { RowEstimator } from "./estimate-rows.ts";
 import { conditionsBeyond } from "./index-conditions.ts";
 import { canPassColumns, directionOf, hasPlainSearches } from "./index-order.ts";
 import { keyParts } from "./key-parts.ts";
-import { lastRowNumber } from "./limit-early.ts";
 import { cost, manyRowsMin, readCost, type ReadCost } from "./read-cost.ts";
+import { lastRowNumber } from "./row-counts.ts";
 import { boundsBehind } from "./skip-scan.ts";
 import { append } from "./split-alternatives.ts";
 

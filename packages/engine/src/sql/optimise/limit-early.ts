@@ -6,14 +6,11 @@
 import type { Expression, SortKey } from "#sql/bind/expression.ts";
 import { sorted } from "#sql/bind/plan-steps.ts";
 import { mapInputs } from "#sql/bind/plan-walk.ts";
-import type { ProjectPlan, QueryPlan, SortPlan, WindowPlan } from "#sql/bind/query-plan.ts";
+import type { ProjectPlan, QueryPlan, SortPlan } from "#sql/bind/query-plan.ts";
 import { isVolatile } from "#sql/bind/volatility.ts";
-import { isInteger } from "#sql/types/builtin-types.ts";
-import { conjunctsOf } from "./conjuncts.ts";
 import { keysBelow } from "./elide-sorts.ts";
 import { hasSubquery } from "./expression-facts.ts";
-import { commuted, isComparison } from "./key-comparisons.ts";
-import { isFixed, rowCount, rowsTaken } from "./row-counts.ts";
+import { isFixed, lastRowNumber, rowCount, rowsTaken } from "./row-counts.ts";
 
 export function limitEarly(plan: QueryPlan): QueryPlan {
   const mapped = mapInputs(plan, limitEarly);
@@ -28,25 +25,6 @@ export function limitEarly(plan: QueryPlan): QueryPlan {
   if (count === undefined || !isFixed(count)) return mapped;
   const input = limitUnderSort(mapped.input, rowCount(count));
   return input === mapped.input ? mapped : { ...mapped, input };
-}
-
-/** Of a filter with `row_number() OVER (ORDER BY a) <= 10`, the 10. */
-export function lastRowNumber(filter: Expression, window: WindowPlan): Expression | undefined {
-  const [last] = conjunctsOf(filter).flatMap((one) => rowNumberBound(one, window) ?? []);
-  return last && rowCount(last);
-}
-
-function rowNumberBound(condition: Expression, window: WindowPlan): Expression | undefined {
-  if (condition.kind !== "call" || condition.syntax !== "operator") return undefined;
-  const { name } = condition.fn;
-  const [left, right] = condition.args;
-  if (!isComparison(name) || left === undefined || right === undefined) return undefined;
-  const [number, operator, bound] =
-    left.kind === "column" ? [left, name, right] : [right, commuted[name], left];
-  if (number.kind !== "column" || operator === ">" || operator === ">=") return undefined;
-  const fn = window.calls[number.slot - window.input.columns.length]?.fn;
-  const isRowNumber = fn?.kind === "window" && fn.name === "row_number";
-  return isRowNumber && isInteger(bound.result.type.oid) && isFixed(bound) ? bound : undefined;
 }
 
 /** The first rows of a UNION ALL, in any order, are among the first rows of its branches. */

@@ -175,25 +175,33 @@ function* bestOrder(
   for (const first of firsts) {
     const joined = yield* greedy(first, leaves, conditions, estimator);
     tried.push({ joined, cost: costOf(joined.plan) * readShare(joined, page, estimator) });
+    // A larger subquery has gone before this member. Behind it, that may be run for the few rows of the page alone.
+    if (joined.layout[0] === first || !hasPageOrder(start(first), page)) continue;
+    const ordered = yield* inOrder(joined.order, conditions, estimator, true);
+    tried.push({
+      joined: ordered,
+      cost: costOf(ordered.plan) * readShare(ordered, page, estimator),
+    });
   }
   return tried.reduce((best, order) => (order.cost < best.cost * costShareMax ? order : best))
     .joined;
 }
 
 /** Below 1 where the first member has an index in the order of the page, so that the joins can stop early. */
-function readShare(
-  { plan, layout }: Joined,
-  page: Page | undefined,
-  estimator: RowEstimator,
-): number {
-  const key = page?.key;
+function readShare(joined: Joined, page: Page | undefined, estimator: RowEstimator): number {
   const rows = page && estimator.wantedRows(page.limit);
-  if (key?.expression.kind !== "column" || rows === undefined) return 1;
+  if (rows === undefined || !hasPageOrder(joined, page)) return 1;
+  return Math.min(1, (earlyCostFactor * rows) / estimator.rows(joined.plan));
+}
+
+function hasPageOrder({ plan, layout }: Joined, page: Page | undefined): boolean {
+  const key = page?.key;
+  if (key?.expression.kind !== "column") return false;
   const slot = placeOf(layout, key.expression.slot);
-  if (slot === undefined) return 1;
-  const moved = { ...key, expression: { ...key.expression, slot } };
-  if (provideOrder(plan, [moved], true) === undefined) return 1;
-  return Math.min(1, (earlyCostFactor * rows) / estimator.rows(plan));
+  if (slot === undefined) return false;
+  return (
+    provideOrder(plan, [{ ...key, expression: { ...key.expression, slot } }], true) !== undefined
+  );
 }
 
 function* greedy(
@@ -222,13 +230,14 @@ function* inOrder(
   [first, ...rest]: readonly Leaf[],
   conditions: readonly Tie[],
   estimator: RowEstimator,
+  keepsFirst = false,
 ): Steps<Joined> {
   assert(first !== undefined, "a join has members");
   let open = conditions;
   let joined = start(first);
   for (const leaf of rest) {
     yield;
-    const step = joinWith(joined, leaf, open, estimator);
+    const step = joinWith(joined, leaf, open, estimator, keepsFirst);
     joined = step.joined;
     open = open.filter((tie) => !step.used.has(tie));
   }
@@ -245,9 +254,15 @@ interface Step {
   readonly cost: number;
 }
 
-function joinWith(joined: Joined, leaf: Leaf, open: readonly Tie[], estimator: RowEstimator): Step {
+function joinWith(
+  joined: Joined,
+  leaf: Leaf,
+  open: readonly Tie[],
+  estimator: RowEstimator,
+  keepsFirst = false,
+): Step {
   // The side with fewer rows is kept in memory, which is the right one.
-  const leafIsProbe = estimator.rows(leaf.plan) > estimator.rows(joined.plan);
+  const leafIsProbe = !keepsFirst && estimator.rows(leaf.plan) > estimator.rows(joined.plan);
   const isDrivenByKeys = leaf.plan.kind === "scan";
   const [left, right] =
     leafIsProbe && !isDrivenByKeys ? [start(leaf), joined] : [joined, start(leaf)];

@@ -5,12 +5,14 @@
 
 import type { Expression } from "#sql/bind/expression.ts";
 import { someExpression } from "#sql/bind/expression-walk.ts";
-import type { LimitPlan } from "#sql/bind/query-plan.ts";
+import type { LimitPlan, WindowPlan } from "#sql/bind/query-plan.ts";
 import { typeRef } from "#sql/bind/type-ref.ts";
 import { isVolatile } from "#sql/bind/volatility.ts";
-import { oids } from "#sql/types/builtin-types.ts";
+import { isInteger, oids } from "#sql/types/builtin-types.ts";
 import type { Datum } from "#sql/types/datum.ts";
 import type { ScalarFunction } from "#sql/types/function.ts";
+import { conjunctsOf } from "./conjuncts.ts";
+import { commuted, isComparison } from "./key-comparisons.ts";
 
 const countMax = 2n ** 63n - 1n;
 
@@ -19,6 +21,25 @@ export function rowsTaken({ limit, offset, tieKeys }: LimitPlan): Expression | u
   if (limit === undefined || tieKeys !== undefined) return undefined;
   if (offset === undefined) return isVolatile(limit) ? undefined : limit;
   return isFixed(limit) && isFixed(offset) ? rowCount(limit, offset) : undefined;
+}
+
+/** Of a filter with `row_number() OVER (ORDER BY a) <= 10`, the 10. */
+export function lastRowNumber(filter: Expression, window: WindowPlan): Expression | undefined {
+  const [last] = conjunctsOf(filter).flatMap((one) => rowNumberBound(one, window) ?? []);
+  return last && rowCount(last);
+}
+
+function rowNumberBound(condition: Expression, window: WindowPlan): Expression | undefined {
+  if (condition.kind !== "call" || condition.syntax !== "operator") return undefined;
+  const { name } = condition.fn;
+  const [left, right] = condition.args;
+  if (!isComparison(name) || left === undefined || right === undefined) return undefined;
+  const [number, operator, bound] =
+    left.kind === "column" ? [left, name, right] : [right, commuted[name], left];
+  if (number.kind !== "column" || operator === ">" || operator === ">=") return undefined;
+  const fn = window.calls[number.slot - window.input.columns.length]?.fn;
+  const isRowNumber = fn?.kind === "window" && fn.name === "row_number";
+  return isRowNumber && isInteger(bound.result.type.oid) && isFixed(bound) ? bound : undefined;
 }
 
 /** Whether the value is the same wherever in the statement it is computed. */

@@ -55,15 +55,17 @@ export function unnestAggregates(
   plan: QueryPlan,
   estimator: RowEstimator,
   context: EvalContext,
+  isLocked = false,
 ): QueryPlan {
-  const mapped = mapInputs(plan, (input) => unnestAggregates(input, estimator, context));
+  const locks = isLocked || plan.kind === "lockRows";
+  const mapped = mapInputs(plan, (input) => unnestAggregates(input, estimator, context, locks));
   if (mapped.kind === "modify" && mapped.modify.kind === "update") {
     const modify = unnestInUpdate(mapped.modify, estimator, context);
     return modify === undefined ? mapped : { ...mapped, modify };
   }
   const node = mapped.kind === "join" ? asFilter(mapped) : mapped;
   const isApt = node?.kind === "project" || node?.kind === "filter" || node?.kind === "aggregate";
-  return (isApt ? unnestIn(node, estimator, context) : undefined) ?? mapped;
+  return (isApt ? unnestIn(node, estimator, context, isLocked) : undefined) ?? mapped;
 }
 
 /** The conditions of an inner join that have subqueries, above the join. */
@@ -75,11 +77,12 @@ function asFilter(join: JoinPlan): QueryPlan | undefined {
   return filtered({ ...join, condition }, allOf(conditions.filter(hasSubquery)));
 }
 
-/** Undefined if none of the node's subqueries becomes a join. */
+/** Undefined if none of the node's subqueries becomes a join. `isLocked`: its rows will be locked, mostly only the first few. */
 function unnestIn(
   plan: ProjectPlan | FilterPlan | AggregatePlan,
   estimator: RowEstimator,
   context: EvalContext,
+  isLocked: boolean,
 ): QueryPlan | undefined {
   const width = plan.input.columns.length;
   const rows = once(() => evaluatedRows(plan, estimator));
@@ -87,6 +90,7 @@ function unnestIn(
   const joinFor = (outer: QueryPlan, subquery: Subquery): Joined | undefined => {
     const shape = groupedShape(subquery, context);
     if (shape === undefined) return hasManyRows() ? joinRow(outer, subquery) : undefined;
+    if (isLocked && isIndexed(shape)) return undefined;
     if (subquery.mode === "exists" && !hasManyRows()) {
       const scansMuch = mayReadLargeTable(shape.input, estimator) && !isIndexed(shape);
       if (!scansMuch || rows() <= scansMax) return undefined;
