@@ -390,11 +390,17 @@ test("a listener hears after a Flush, and each Sync is answered", async () => {
   expect(answer.filter((name) => name === "readyForQuery")).toHaveLength(2);
 });
 
-test("a declared type that does not exist here is refused by Parse", async () => {
+test("a declared type that does not exist here, or is a domain, is refused by Parse", async () => {
   const client = await (await serveEngine()).connect();
   const multirangeOid = 4_451;
-  for (const text of ["SELECT $1", "SET application_name = 'x'"]) {
-    const parse = serialize.parse({ text, types: [multirangeOid] });
+  await client.query("CREATE DOMAIN amount AS int");
+  const { rows } = await client.query<{ oid: number }>("SELECT 'amount'::regtype::oid");
+  for (const [text, oid] of [
+    ["SELECT $1", multirangeOid],
+    ["SET application_name = 'x'", multirangeOid],
+    ["SELECT $1", rows[0]?.oid ?? 0],
+  ] as const) {
+    const parse = serialize.parse({ text, types: [oid] });
     expect(await exchange(client, parse, serialize.sync())).toEqual([
       "error 0A000",
       "readyForQuery",

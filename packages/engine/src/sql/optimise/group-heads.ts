@@ -163,7 +163,8 @@ function costOfAll(
   const read = costOfScans(chosen, estimator);
   if (read === undefined || read.rows < manyRowsMin) return undefined;
   if (isSorted) return { ...read, cost: read.cost + estimator.rows(chosen) * cost.sorted };
-  return chosen === scan ? { ...read, cost: 2 * read.rows * cost.columnProbe } : read;
+  const isInColumns = chosen.kind === "scan" && chosen.indexId === scan.table.primaryIndex.id;
+  return isInColumns ? { ...read, cost: 2 * read.rows * cost.columnProbe } : read;
 }
 
 function cheapestHeads(

@@ -18,6 +18,8 @@ const wholeShare = 0.5;
 /** A plan that may stop early waits so much longer. Mostly it is replaced as a whole by then (sql/session/read-allowance.ts). */
 const earlyStopFactor = 10;
 
+const guessedGainMin = 8;
+
 /** Searches need no memory. What takes their place should need no files. */
 const keptRowsMax = 500_000;
 
@@ -56,13 +58,15 @@ export function withWideJoin(
 }
 
 /**
- * The paths of a table for such a hash join. No run is planned anew for their sake, so an index that is guessed to cost about as much as
- * the table is not taken: it may cost a dozen times as much.
+ * The paths of a table for such a hash join. No run is planned anew for their sake, so a guess has to promise much more of an index
+ * than elsewhere: it may cost a dozen times as much as the table.
  */
 export function scanToHash(scan: ScanPlan, estimator: RowEstimator): QueryPlan {
   const chosen = chooseScan(scan, estimator, fullDemand);
   const [byIndex, whole] = [costOfScans(chosen, estimator), readCost(scan, estimator)];
-  return byIndex?.isKnown === false && whole !== undefined && whole.cost < 2 * byIndex.cost
+  return byIndex?.isKnown === false &&
+    whole !== undefined &&
+    whole.cost < guessedGainMin * byIndex.cost
     ? scan
     : chosen;
 }

@@ -148,6 +148,18 @@ describe.each(["repeatable read", "serializable"])("a block under %s", (level) =
     expect(await b("TABLE pools")).toBe("name\nfirst\nsecond\nSELECT 2");
   });
 
+  test("lets no open cursor see rows that came after it, when it finds a newer table", async () => {
+    const { time, first, a, b } = await open(level);
+    // More rows than a cursor reads at first.
+    await b("INSERT INTO u SELECT generate_series(2, 3000)");
+    await a("BEGIN; DECLARE early CURSOR FOR TABLE u; FETCH early");
+    await b("INSERT INTO u VALUES (3001); CREATE TABLE pools (name text)");
+    await a("SAVEPOINT s");
+    expect(await time.run(first("TABLE pools"))).toContain("40001");
+    await a("ROLLBACK TO s");
+    expect(await a("MOVE ALL early")).toBe("MOVE 2999");
+  });
+
   test.each(["UPDATE t SET n = 0 WHERE id = 1", "TRUNCATE t"])(
     "gets 40001 for a newer table after %s, and keeps its snapshot",
     async (change) => {
