@@ -393,12 +393,12 @@ test("a listener hears after a Flush, and each Sync is answered", async () => {
 test("a declared type that does not exist here, or is a domain, is refused by Parse", async () => {
   const client = await (await serveEngine()).connect();
   const multirangeOid = 4_451;
-  await client.query("CREATE DOMAIN amount AS int");
-  const { rows } = await client.query<{ oid: number }>("SELECT 'amount'::regtype::oid");
+  const making = serialize.query("CREATE DOMAIN amount AS int; SELECT 'amount'::regtype::oid");
+  const domainOid = Number(/dataRow (\d+)/.exec((await exchange(client, making)).join())?.[1]);
   for (const [text, oid] of [
     ["SELECT $1", multirangeOid],
     ["SET application_name = 'x'", multirangeOid],
-    ["SELECT $1", rows[0]?.oid ?? 0],
+    ["SELECT $1", domainOid],
   ] as const) {
     const parse = serialize.parse({ text, types: [oid] });
     expect(await exchange(client, parse, serialize.sync())).toEqual([

@@ -28,6 +28,7 @@ const rangeLookupCostRows = 40;
 /** Below this, the memory that an outer join keeps is not worth the order of its left rows. */
 const swappedRowsMin = 10_000;
 
+/** So many searches take longer than to plan for the values of a run. */
 const replannedSearchesMin = 200;
 
 /** With the default limit, a node keeps a few columns of so many rows. */
@@ -118,7 +119,7 @@ function forFirstRows(
     if (worst > worstCaseFactorMax * hashCost(join, estimator)) return undefined;
     if (!isLookupCheaper(join, lookup, estimator, demand)) return undefined;
     const left = choose(join.left, demand);
-    // So many searches take longer than a plan for the values of a run, which `choose` lets those ask for.
+    // Only through `choose` does a run hear of guesses, and get a plan of its own where they are wrong.
     const right =
       estimator.rows(left) >= replannedSearchesMin
         ? choose(join.right, demand)

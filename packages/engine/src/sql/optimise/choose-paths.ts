@@ -92,7 +92,7 @@ class PathChooser {
   readonly #chosen = new Map<QueryPlan, { readonly demand: Demand; readonly plan: QueryPlan }>();
   /** Scans that have their index for the sake of an order. */
   readonly #settled = new Set<QueryPlan | undefined>();
-  /** Of the sorts and joins below the limits that are being planned. */
+  /** Of the sorts and joins below limits. */
   readonly #firstRows = new Map<QueryPlan, FirstRows>();
 
   /** Sides that it may still plan anew inside each other. */
@@ -242,6 +242,7 @@ class PathChooser {
     return chosen !== undefined && pays(chosen) ? chosen : (early ?? whole);
   }
 
+  /** The plan in this order, although another index answers its conditions. Undefined where that is not worth it. */
   #inOrder(
     plan: QueryPlan,
     keys: readonly SortKey[],
@@ -312,12 +313,7 @@ class PathChooser {
       Math.min(1, (estimator.wantedRows(plan) ?? Infinity) / estimator.rows(plan.input));
     const takesMany = !demand.isWriting && (estimator.count(plan.limit) ?? 0) >= manyRowsMin;
     const below = { ...demand, share: plan.limit && share, takesMany };
-    const first = findFirstRows(plan);
-    for (const [node, rows] of first) this.#firstRows.set(node, rows);
-    const input = this.choose(plan.input, below);
-    // The same nodes may stand elsewhere in the plan, too.
-    for (const node of first.keys()) this.#firstRows.delete(node);
-    return { ...plan, input };
+    return { ...plan, input: this.choose(findFirstRows(plan, this.#firstRows), below) };
   }
 
   #aggregate(plan: AggregatePlan, demand: Demand): QueryPlan {

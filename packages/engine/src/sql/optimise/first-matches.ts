@@ -19,35 +19,38 @@ export interface FirstRows {
   readonly count: Expression;
 }
 
-/** For the sort below the limit, and for the join below that. */
-export function findFirstRows(limit: LimitPlan): ReadonlyMap<QueryPlan, FirstRows> {
-  const found = new Map<QueryPlan, FirstRows>();
+/**
+ * The input of the limit. `found` is told of its sort, and of the join below that. They are copies: the same join may stand elsewhere
+ * in the plan, where all of its rows count.
+ */
+export function findFirstRows(limit: LimitPlan, found: Map<QueryPlan, FirstRows>): QueryPlan {
   const taken = rowsTaken(limit);
-  let sort = limit.input;
-  while (sort.kind === "project") sort = sort.input;
-  if (taken === undefined || !isFixed(taken) || sort.kind !== "sort") return found;
+  if (taken === undefined || !isFixed(taken)) return limit.input;
   const count = rowCount(taken);
-  const below = joinBelow(sort.input, sort.keys);
-  if (below !== undefined) found.set(below.join, { keys: below.keys, count });
-  return found.set(sort, { keys: sort.keys, count });
-}
-
-function joinBelow(
-  plan: QueryPlan,
-  keys: readonly SortKey[],
-): { readonly join: JoinPlan; readonly keys: readonly SortKey[] } | undefined {
-  if (keys.some(({ expression }) => isVolatile(expression) || hasSubquery(expression))) {
-    return undefined;
-  }
-  if (plan.kind === "project") {
-    const below = plan.expressions.some(isVolatile) ? undefined : keysBelow(plan, keys);
-    return below && joinBelow(plan.input, below);
-  }
-  if (plan.kind !== "join") return undefined;
-  // A left join keeps each of its left rows.
-  return plan.type === "left" && keys.every((key) => isOfLeft(key, plan))
-    ? joinBelow(plan.left, keys)
-    : { join: plan, keys };
+  const noted = (plan: QueryPlan, keys: readonly SortKey[]): QueryPlan => (
+    found.set(plan, { keys, count }),
+    plan
+  );
+  const belowSort = (plan: QueryPlan, keys: readonly SortKey[]): QueryPlan => {
+    if (keys.some(({ expression }) => isVolatile(expression) || hasSubquery(expression)))
+      return plan;
+    if (plan.kind === "project") {
+      const below = plan.expressions.some(isVolatile) ? undefined : keysBelow(plan, keys);
+      return below === undefined ? plan : { ...plan, input: belowSort(plan.input, below) };
+    }
+    if (plan.kind !== "join") return plan;
+    // A left join keeps each of its left rows.
+    return plan.type === "left" && keys.every((key) => isOfLeft(key, plan))
+      ? { ...plan, left: belowSort(plan.left, keys) }
+      : noted({ ...plan }, keys);
+  };
+  const aboveSort = (plan: QueryPlan): QueryPlan => {
+    if (plan.kind === "project") return { ...plan, input: aboveSort(plan.input) };
+    return plan.kind === "sort"
+      ? noted({ ...plan, input: belowSort(plan.input, plan.keys) }, plan.keys)
+      : plan;
+  };
+  return aboveSort(limit.input);
 }
 
 function isOfLeft({ expression }: SortKey, { left }: JoinPlan): boolean {

@@ -169,6 +169,8 @@ const ofAllRows = [
   "SELECT * FROM (SELECT id, row_number() OVER w AS n, lead(id) OVER w FROM events WINDOW w AS (PARTITION BY device ORDER BY seq)) e WHERE n = 1 ORDER BY id",
   "SELECT id FROM events WHERE device = 0 AND kind > '' ORDER BY kind, day, id LIMIT 40",
   "SELECT id FROM events WHERE (flag < 5) = true ORDER BY flag, id LIMIT 700",
+  `WITH seen AS NOT MATERIALIZED (SELECT w.device, e.seq FROM (SELECT * FROM watched WHERE who = 2) w LEFT JOIN events e USING (device))
+   SELECT * FROM seen LEFT JOIN seen later ON later.device = seen.device AND later.seq > seen.seq + 5900 ORDER BY seen.seq, later.seq LIMIT 9`,
   "SELECT device, max(seq), count(*) FROM events GROUP BY 1",
   "SELECT device, max(seq) FILTER (WHERE flag = 3) FROM events GROUP BY 1",
   "SELECT device, max(seq) FROM events GROUP BY ROLLUP (1)",

@@ -127,8 +127,9 @@ function headsOf(
       if (onBelow === undefined || inOrder === undefined) return [];
       return { on: onBelow.map(({ expression }) => expression), keys: inOrder, count };
     });
-    const input = below.length === wanted.length && headsOf(plan.input, below, isSorted, choosing);
-    return input === false || input === undefined ? undefined : { ...plan, input };
+    if (below.length < wanted.length) return undefined;
+    const input = headsOf(plan.input, below, isSorted, choosing);
+    return input && { ...plan, input };
   }
   if (plan.kind !== "scan" || (plan.constraint ?? plan.skipping) !== undefined) return undefined;
   if (plan.filter !== undefined && isVolatile(plan.filter)) return undefined;
@@ -195,11 +196,10 @@ export function withGroupHeads(
   estimator: RowEstimator,
 ): ScanPlan | undefined {
   if (!hasPlainSearches(scan)) return undefined;
-  const { constraint = { equalities: [] } } = scan;
   const index = indexOf(scan);
   const parts = keyParts(scan, index);
   const places = on.map((one) => index.columnIds.indexOf(parts.idOf(one) ?? NaN));
-  const searched = searchedWidth(constraint);
+  const searched = searchedWidth(scan.constraint);
   if (places.includes(-1) || estimator.tableRows(scan.table) === undefined) return undefined;
   const grouped = Math.max(searched, ...places.map((place) => place + 1));
   // One more column may stand before those of the order: `max(at)` is the greatest of those of all devices.
@@ -208,24 +208,41 @@ export function withGroupHeads(
   );
   if (width === undefined || (width > searched && !canPassColumns(scan, width))) return undefined;
   const reverse = directionOf(scan, keys, width) === true;
-  const input = { ...scan, filter: undefined };
-  const values = estimator.rows({ kind: "distinct", input, on, columns: scan.columns });
-  const isGrouped = (place: number) => places.includes(place);
-  const { searches } = estimator.keys(scan);
-  const isSearchGrouped = [...index.columnIds.keys()]
-    .slice(sharedWidth(constraint), searched)
-    .every(isGrouped);
-  const groupCount = index.columnIds
-    .slice(0, width)
-    .filter((_, place) => place >= searched && !isGrouped(place))
-    .reduce(
-      (product, id) => product * (estimator.valueCount(scan.table, id) ?? Infinity),
-      grouped === searched ? searches : values * (isSearchGrouped ? 1 : searches),
-    );
+  const groupCount = countGroups(scan, { on, places, width }, estimator);
   const share = (groupCount * (estimator.count(count) ?? countGuess)) / estimator.rows(scan);
   if (share * gainFactorMin > 1) return undefined;
   const within = width > searched ? boundsBehind(scan, width)?.within : undefined;
   return { ...scan, reverse, skipping: { width, count, within, expected: { groupCount, share } } };
+}
+
+/** Of the first `width` columns of the scan's index, whatever its filter leaves. `on` has these `places` among them. */
+function countGroups(
+  scan: ScanPlan,
+  {
+    on,
+    places,
+    width,
+  }: Pick<WantedHeads, "on"> & { readonly places: readonly number[]; readonly width: number },
+  estimator: RowEstimator,
+): number {
+  const { columnIds } = indexOf(scan);
+  const searched = searchedWidth(scan.constraint);
+  const input = { ...scan, filter: undefined };
+  const values = estimator.rows({ kind: "distinct", input, on, columns: scan.columns });
+  const isGrouped = (place: number) => places.includes(place);
+  const { searches } = estimator.keys(scan);
+  const isSearchGrouped = [...columnIds.keys()]
+    .slice(sharedWidth(scan.constraint ?? { equalities: [] }), searched)
+    .every(isGrouped);
+  return columnIds
+    .slice(0, width)
+    .filter((_, place) => place >= searched && !isGrouped(place))
+    .reduce(
+      (product, id) => product * (estimator.valueCount(scan.table, id) ?? Infinity),
+      places.every((place) => place < searched)
+        ? searches
+        : values * (isSearchGrouped ? 1 : searches),
+    );
 }
 
 /** The scan as it reads if no group has enough rows that pass its filter; the same one if all pass that it does not skip. */
