@@ -208,7 +208,7 @@ async function queriesForFirstRows(layout: keyof typeof layouts): Promise<string
   const session = await (await SqlClient.inMemory()).connect();
   for (const statement of tables(layout)) await runText(session, statement);
   const found: string[] = [];
-  const options = { seed: layout.length, numRuns: sampledCount(1_500) };
+  const options = { seed: layout.length, numRuns: sampledCount(2_100) };
   for (const text of new Set(fc.sample(query, options))) {
     const { results } = await runText(session, `EXPLAIN ${text}`);
     if (/Merged Over|Skipping By/.test(results[0]?.rows.join() ?? "")) found.push(text);
