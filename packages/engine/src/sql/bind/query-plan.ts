@@ -144,6 +144,11 @@ export interface ScanPlan extends Node {
   readonly limitHint: Expression | undefined;
 }
 
+/** A merge keeps an entry of each search at least, and those of the primary key are whole rows. */
+export function mergedSearchesMax({ table, indexId }: ScanPlan): number {
+  return indexId === table.primaryIndex.id ? 256 : 2_048;
+}
+
 /** A catalog table made up on the fly (pg_class, information_schema.columns …). */
 export interface VirtualScanPlan extends Node {
   readonly kind: "virtualScan";

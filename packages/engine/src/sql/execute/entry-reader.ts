@@ -2,7 +2,7 @@ import type { Span } from "#base/ids.ts";
 import { prefixSpan } from "#base/keys.ts";
 import { once } from "#base/once.ts";
 import type { KeyValue, ReadOptions, ScanChunk } from "#kv/api.ts";
-import type { ScanPlan } from "#sql/bind/query-plan.ts";
+import { mergedSearchesMax, type ScanPlan } from "#sql/bind/query-plan.ts";
 import { columnsEnd } from "./entry-decoder.ts";
 import { mergeSearches, type MergeOptions } from "./merge-searches.ts";
 import { batchRowsMax } from "./operator.ts";
@@ -20,9 +20,6 @@ const prefixesFoundMax = 64;
 /** The entries of several spans are gathered up to these bounds. The operator above may want only the first row. */
 export const gatheredSpansMax = 64;
 export const gatheredBytesMax = 256 * 1024;
-
-/** A merge keeps an entry of each search at least, and those of the primary key are whole rows. */
-const mergedSearchesMax = { primary: 256, secondary: 2_048 } as const;
 
 type Entries = AsyncIterable<readonly KeyValue[]>;
 type RangeOf<Kind> = Extract<ScanRange, { readonly kind: Kind }>;
@@ -59,10 +56,8 @@ export class EntryReader {
     rowsWanted: number | undefined,
     run: StatementRun,
   ): Entries {
-    const { table, indexId, reverse } = this.#plan;
-    const searchesMax =
-      mergedSearchesMax[indexId === table.primaryIndex.id ? "primary" : "secondary"];
-    if (range.kind === "spans" && range.spans.length > searchesMax) {
+    const { reverse } = this.#plan;
+    if (range.kind === "spans" && range.spans.length > mergedSearchesMax(this.#plan)) {
       return this.#sorted(this.#ofSpans(range.spans, run), run);
     }
     return mergeSearches(

@@ -241,6 +241,26 @@ describe.skipIf(oracleUrl === undefined)(
   },
 );
 
+test("a list that is too long to be merged gets another plan", async () => {
+  const session = await (await SqlClient.inMemory()).connect();
+  for (const statement of tables("the primary key")) await runText(session, statement);
+  await runText(
+    session,
+    "PREPARE q (int[]) AS SELECT id FROM events WHERE device = ANY ($1) ORDER BY seq LIMIT 3",
+  );
+  const isMerged = async (length: number): Promise<boolean> => {
+    const list = Array.from({ length }, (_, at) => at).join();
+    const { results } = await runText(session, `EXPLAIN EXECUTE q ('{${list}}')`);
+    return /Merged Over/.test(results[0]?.rows.join() ?? "");
+  };
+  expect([await isMerged(256), await isMerged(257), await isMerged(2)]).toEqual([
+    true,
+    false,
+    true,
+  ]);
+  await session.close();
+});
+
 test("the first rows are found without the others being read", async () => {
   const session = await (await SqlClient.inMemory()).connect();
   for (const statement of tables("ascending indexes")) await runText(session, statement);

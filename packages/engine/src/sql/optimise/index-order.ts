@@ -3,7 +3,9 @@ import { tieBreakerIds } from "#catalog/covered-columns.ts";
 import { hasNoNulls, type IndexDescriptor } from "#catalog/descriptor.ts";
 import type { Expression, SortKey } from "#sql/bind/expression.ts";
 import { answersAlone } from "#sql/bind/pinned-columns.ts";
-import { searchedWidth, type ScanPlan } from "#sql/bind/query-plan.ts";
+import { mergedSearchesMax, searchedWidth } from "#sql/bind/query-plan.ts";
+import type { KeyConstraint, ScanPlan } from "#sql/bind/query-plan.ts";
+import { SqlArray } from "#sql/types/datum.ts";
 import { findEqualValueDecoder } from "#sql/types/key-codec.ts";
 import { indexMatches, useIndex } from "./choose-index.ts";
 import { conjunctsOf } from "./conjuncts.ts";
@@ -99,6 +101,8 @@ function inKeyOrder(scan: ScanPlan, keys: readonly SortKey[]): ScanPlan | undefi
 function merged(scan: ScanPlan, keys: readonly SortKey[]): ScanPlan | undefined {
   const { constraint } = scan;
   if (constraint === undefined || !hasPlainSearches(scan)) return undefined;
+  // The executor would sort all entries of so many, which takes longer than to keep the first rows.
+  if (writtenSearches(constraint) > mergedSearchesMax(scan)) return undefined;
   const fixedWidth = sharedWidth(constraint);
   for (let from = fixedWidth + 1; from <= searchedWidth(constraint); from++) {
     const reverse = directionOf(scan, keys, fixedWidth, from);
@@ -107,6 +111,14 @@ function merged(scan: ScanPlan, keys: readonly SortKey[]): ScanPlan | undefined 
     }
   }
   return undefined;
+}
+
+/** An array that is not written out counts as one value. */
+function writtenSearches({ points, anyOf }: KeyConstraint): number {
+  const constant =
+    anyOf?.kind === "constant" && anyOf.value instanceof SqlArray ? anyOf.value : undefined;
+  const itemCount = anyOf?.kind === "array" ? anyOf.items.length : constant?.itemCount;
+  return (points?.length ?? 1) * (itemCount ?? 1);
 }
 
 /** Whether each search of the scan is one span, all of whose keys have the same values in the searched columns. */

@@ -41,11 +41,14 @@ import { visitNodes } from "#sql/plan/visit-nodes.ts";
 import type { Row } from "#sql/types/datum.ts";
 import type { EvalContext } from "#sql/types/function.ts";
 import {
+  findMergedLists,
   findPatternCalls,
   variantByIndexes,
+  variantByLists,
   variantByPrefixes,
   variantBySwitches,
   withConstants,
+  type MergedList,
   type Variant,
 } from "./query-variants.ts";
 import { SizedPlans } from "./sized-plans.ts";
@@ -84,6 +87,7 @@ interface Guessed extends Source {
   readonly patternCalls: readonly Call[];
   readonly switches: readonly Expression[];
   readonly indexes: readonly OpenIndex[];
+  readonly lists: readonly MergedList[];
 }
 
 /** The plan that reads all rows, for one that has not found its first ones early. */
@@ -214,13 +218,14 @@ export class PlannedQuery {
     }
     const switches = hasVariants ? findSwitches(query.plan) : [];
     const patternCalls = hasVariants && patterns.length > 0 ? findPatternCalls(query.plan) : [];
+    const lists = hasVariants ? findMergedLists(plan) : [];
     // Variants are planned when a run begins, and cannot wait for statistics then.
-    if (switches.length + indexes.length + patternCalls.length > 0)
+    if (switches.length + indexes.length + patternCalls.length + lists.length > 0)
       for (const table of bound.tables) statistics.of(table);
     const scans = guessedScans(open, plan, new RowEstimator(context));
-    const hasGuessed = [scans, patterns, switches, indexes].some(({ length }) => length > 0);
+    const hasGuessed = [scans, patterns, switches, indexes, lists].some(({ length }) => length > 0);
     const guessed = hasGuessed
-      ? { bound, query, scans, patterns, patternCalls, switches, indexes }
+      ? { bound, query, scans, patterns, patternCalls, switches, indexes, lists }
       : undefined;
     return new PlannedQuery(parts, catalogVersion, statistics, guessed);
   }
@@ -243,12 +248,13 @@ export class PlannedQuery {
 
   *#forValues(parameters: Row, scope: PlanningSession["scope"]): Steps<PlannedQuery> {
     if (this.#guessed === undefined) return this;
-    const { scans, patterns, patternCalls, switches, indexes, bound, query } = this.#guessed;
+    const { scans, patterns, patternCalls, switches, indexes, lists, bound, query } = this.#guessed;
     const context = { statistics: this.#statistics, evalContext: scope.context(), parameters };
     const variant =
       variantBySwitches(query.plan, switches, parameters, context.evalContext) ??
       variantByIndexes(query.plan, indexes, parameters) ??
-      variantByPrefixes(query.plan, patternCalls, context);
+      variantByPrefixes(query.plan, patternCalls, context) ??
+      variantByLists(query.plan, lists, parameters);
     if (variant !== undefined) {
       const varied = yield* this.#planOf(variant, this.#guessed, scope);
       return yield* varied.#forValues(parameters, scope);

@@ -2,12 +2,13 @@ import type { Call, Expression } from "#sql/bind/expression.ts";
 import { mapChildren, mapSubquery, someExpression } from "#sql/bind/expression-walk.ts";
 import { parametersOf, withParameterValues } from "#sql/bind/parameter-values.ts";
 import { mapPlanExpressions } from "#sql/bind/plan-walk.ts";
-import type { QueryPlan } from "#sql/bind/query-plan.ts";
+import { mergedSearchesMax, type QueryPlan } from "#sql/bind/query-plan.ts";
 import { knownValue, type KnownRun } from "#sql/optimise/known-values.ts";
 import type { OpenIndex } from "#sql/optimise/open-indexes.ts";
 import { settingOf, withSettings } from "#sql/optimise/parameter-switches.ts";
 import { patternTest, prefixRange } from "#sql/optimise/text-prefixes.ts";
-import type { Datum, Row } from "#sql/types/datum.ts";
+import { visitNodes } from "#sql/plan/visit-nodes.ts";
+import { SqlArray, type Datum, type Row } from "#sql/types/datum.ts";
 import type { EvalContext } from "#sql/types/function.ts";
 
 /**
@@ -45,6 +46,39 @@ export function variantByIndexes(
   const names = numbers.map((number) => nameOf(values[number - 1] ?? null));
   const name = names.includes(undefined) ? undefined : `values ${numbers.join()} ${names.join()}`;
   return { name, plan: () => withConstants(plan, values, numbers) };
+}
+
+/** A parameter whose items a scan merges the searches for, and how many it may have for that. */
+export interface MergedList {
+  readonly number: number;
+  readonly itemsMax: number;
+}
+
+/** Of an optimised plan. */
+export function findMergedLists(plan: QueryPlan): readonly MergedList[] {
+  const lists: MergedList[] = [];
+  visitNodes(plan, (node) => {
+    if (node.kind !== "scan" || node.mergedFrom === undefined) return;
+    const { anyOf, points } = node.constraint ?? {};
+    const itemsMax = mergedSearchesMax(node) / (points?.length ?? 1);
+    for (const number of parametersOf(anyOf === undefined ? [] : [anyOf]))
+      lists.push({ number, itemsMax });
+  });
+  return lists;
+}
+
+/** Undefined unless one of the lists is too long. As a constant, it shows that to the optimiser. */
+export function variantByLists(
+  plan: QueryPlan,
+  lists: readonly MergedList[],
+  values: Row,
+): Variant | undefined {
+  const numbers = lists.flatMap(({ number, itemsMax }) => {
+    const value = values[number - 1];
+    return value instanceof SqlArray && value.itemCount > itemsMax ? number : [];
+  });
+  if (numbers.length === 0) return undefined;
+  return { name: undefined, plan: () => withConstants(plan, values, numbers) };
 }
 
 /** The tests of a bound plan against patterns that only parameters decide. */
