@@ -449,7 +449,7 @@ export class PlanCompiler implements ExpressionCompiler {
   /** Where the rows are those of a table, or of one span of it, they need not be made. */
   #columnAggregate(plan: AggregatePlan): Operator | undefined {
     const { input } = plan;
-    if (input.kind === "filter" && input.isOneTime === true) {
+    if (isOneTime(input)) {
       const ofAll = this.#columnAggregate({ ...plan, input: input.input });
       const ofNone = ofAll && new AggregateOperator(plan, new ValuesOperator([]), this.expression);
       return ofAll && new OneTimeFilterOperator(this.expression(input.condition), ofAll, ofNone);
@@ -536,7 +536,7 @@ function readsOneRow({ table, indexId, constraint, filter }: ScanPlan): boolean 
   );
 }
 
-function isOneTime(plan: QueryPlan): plan is FilterPlan {
+function isOneTime(plan: QueryPlan): plan is FilterPlan & { readonly isOneTime: true } {
   return plan.kind === "filter" && plan.isOneTime === true;
 }
 

@@ -49,7 +49,7 @@ const guess = {
   unmatchedShareMin: 0.01,
 } as const;
 
-/** No guess for a condition is as high. */
+/** A predicate that keeps no more of a table than this may be a guess, or go together with the keys. */
 const mostShare = 0.8;
 
 /** Keys that cover more of a table than this are taken to be spread over all of it. */

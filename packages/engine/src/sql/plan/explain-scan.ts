@@ -2,7 +2,7 @@ import { indexBehind } from "#catalog/covered-columns.ts";
 import type { IndexDescriptor } from "#catalog/descriptor.ts";
 import type { Expression } from "#sql/bind/expression.ts";
 import { indexOperandText } from "#sql/bind/index-text.ts";
-import type { KeyBound, ScanPlan } from "#sql/bind/query-plan.ts";
+import { searchedWidth, type KeyBound, type ScanPlan } from "#sql/bind/query-plan.ts";
 import type { ExplainDetail } from "./explain-node.ts";
 
 type Show = (expression: Expression) => string;
@@ -72,8 +72,7 @@ function indexCondition(plan: ScanPlan, index: IndexDescriptor, show: Show): str
     const { length } = constraint.points?.[0] ?? constraint.equalities;
     parts.push(`(${column(length)} = ANY (${show(constraint.anyOf)}))`);
   }
-  const arrayWidth = constraint.anyOf === undefined ? 0 : 1;
-  const fixed = (constraint.points?.[0] ?? constraint.equalities).length + arrayWidth;
+  const fixed = searchedWidth(constraint);
   const bound = ({ values, inclusive }: KeyBound, side: string, place = fixed): void => {
     const operator = (side === "lower" ? ">" : "<") + (inclusive ? "=" : "");
     const together = (texts: readonly string[]): string =>
@@ -95,7 +94,6 @@ function bucketsRead(
   columnIds: readonly number[],
   buckets: number,
 ): string {
-  const fixed = constraint?.points?.[0] ?? constraint?.equalities ?? [];
-  const isWhole = fixed.length + (constraint?.anyOf === undefined ? 0 : 1) === columnIds.length;
+  const isWhole = searchedWidth(constraint) === columnIds.length;
   return isWhole ? `one of ${buckets} per key` : `all ${buckets}, merged`;
 }
