@@ -6,7 +6,7 @@
 import type { Expression } from "#sql/bind/expression.ts";
 import { mapColumns } from "#sql/bind/expression-walk.ts";
 import { mapInputs, pushesLeftRow } from "#sql/bind/plan-walk.ts";
-import type { JoinPlan, QueryPlan, ScanPlan } from "#sql/bind/query-plan.ts";
+import type { JoinPlan, LimitPlan, QueryPlan, ScanPlan } from "#sql/bind/query-plan.ts";
 import { isVolatile } from "#sql/bind/volatility.ts";
 import { allOf, conjunctsOf } from "./conjuncts.ts";
 import { indexOf, isByWholeKeys } from "./estimate-keys.ts";
@@ -39,11 +39,23 @@ export function oneTimeFilters(plan: QueryPlan): QueryPlan {
         plan.kind === "aggregate" && (plan.groups.length === 0 || plan.groupingSets !== undefined);
       if (givesRowAnyway) return { ...plan, input: below };
       const { input, conditions } = opened(below);
-      return tested({ ...plan, input }, conditions);
+      if (plan.kind !== "limit" || !mayRefuseCounts(plan))
+        return tested({ ...plan, input }, conditions);
+      // A limit tells the locks right below it how many rows to take.
+      return input.kind === "lockRows"
+        ? { ...plan, input: { ...input, input: tested(input.input, conditions) } }
+        : { ...plan, input: below };
     }
     default:
       return mapInputs(plan, oneTimeFilters);
   }
+}
+
+/** A negative count is an error also where there are no rows. */
+function mayRefuseCounts({ limit, offset }: LimitPlan): boolean {
+  return [limit, offset].some(
+    (count) => count !== undefined && (count.kind !== "constant" || Number(count.value) < 0),
+  );
 }
 
 function outOfJoin(join: JoinPlan): QueryPlan {
