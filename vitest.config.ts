@@ -47,23 +47,21 @@ const unit = {
 
 /**
  * Tests run much code for a short while each, so V8 spends a third of their time on optimising it. With these flags it does so later
- * and less thoroughly, and collects less often: a fifth less time in all. Later versions of Node.js refuse some of them.
+ * and less thoroughly, and collects less often.
  */
-const v8Flags = process.versions.node.startsWith("20.")
-  ? [
-      "--interrupt-budget=250000",
-      "--max-inlined-bytecode-size-cumulative=200",
-      "--no-allocation-site-pretenuring",
-      "--heap-growing-percent=200",
-      "--min-semi-space-size=64",
-      "--max-semi-space-size=64",
-    ]
-  : [];
+const v8Flags = [
+  "--invocation-count-for-turbofan=12000",
+  "--max-inlined-bytecode-size-cumulative=200",
+  "--no-allocation-site-pretenuring",
+  "--heap-growing-percent=200",
+  "--min-semi-space-size=64",
+  "--max-semi-space-size=64",
+];
 
 /** Node loads the engine's thousand modules in a third of the time that Vite takes. Such tests cannot use `vi.mock`. */
 const loadedByNode = {
   experimental: { viteModuleRunner: false, nodeLoader: false },
-  execArgv: [...v8Flags, "--import", new URL("scripts/lib/strip-types.mjs", import.meta.url).href],
+  execArgv: [...v8Flags, "--import", new URL("scripts/lib/load-engine.mjs", import.meta.url).href],
 };
 
 export default defineConfig({

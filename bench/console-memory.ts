@@ -40,12 +40,7 @@ export async function consoleMemory(args: readonly string[]): Promise<number> {
     return 0;
   }
   const folder = mkdtempSync(join(tmpdir(), "holo-bench-console-"));
-  const nodes = run("node_modules/tsx/dist/cli.mjs", [
-    join(root, "e2e/fake-admin.ts"),
-    String(firstPort),
-    "many",
-    values.ranges,
-  ]);
+  const nodes = run("e2e/fake-admin.ts", [String(firstPort), "many", values.ranges]);
   const consoleProcess = run("apps/console/start.mjs", [], {
     HOLO_CONSOLE_NODES: [0, 1, 2, 3].map((node) => `127.0.0.1:${firstPort + node}`).join(","),
     HOLO_CONSOLE_DATA: folder,

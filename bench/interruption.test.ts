@@ -26,7 +26,7 @@ test.each([
   async (signal, exitCode, words, told) => {
     const child = spawn(
       process.execPath,
-      ["--import", "tsx", "--input-type=module", "--eval", program, "--", ...words],
+      ["--input-type=module", "--eval", program, "--", ...words],
       { cwd: import.meta.dirname, stdio: ["ignore", "pipe", "pipe"] },
     );
     let output = "";

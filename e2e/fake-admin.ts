@@ -1,6 +1,6 @@
 /**
  * A cluster of admin servers that answer from fixtures, with faults on demand: for development and for
- * the console's own end-to-end tests. Run it with `tsx e2e/fake-admin.ts [first port] [scenario]`.
+ * the console's own end-to-end tests. Run it with `node e2e/fake-admin.ts [first port] [scenario]`.
  */
 import { Server, ServerCredentials } from "@grpc/grpc-js";
 import type { AdminApi } from "@holo-fusion/admin-api/api";

@@ -25,11 +25,10 @@ SOURCE_DATE_EPOCH sets the build time, so that two builds of one commit are alik
 class UsageError extends Error {}
 
 const git = (...args) => execFileSync("git", args, { cwd: root, encoding: "utf8" }).trim();
-/** Our own packages are TypeScript, and what reads that may not be installed yet. */
+/** Our own packages import others, which may not be installed yet. */
 async function load(path) {
   await installPackages();
-  const { tsImport } = await import("tsx/esm/api");
-  return tsImport(join(root, path), import.meta.url);
+  return import(join(root, path));
 }
 
 function readOptions() {

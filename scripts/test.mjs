@@ -78,7 +78,10 @@ async function nemesis(tally) {
     return;
   }
   const hurt = (...options) =>
-    counted(tally, run(tool("tsx"), ["packages/engine/nemesis/main.ts", "--quiet", ...options]));
+    counted(
+      tally,
+      run(process.execPath, ["packages/engine/nemesis/main.ts", "--quiet", ...options]),
+    );
   await hurt("--minutes", minutes);
   const large = ["--workload", "stretches,ledger", "--faults", "split,merge,lease"];
   await hurt("--minutes", String(Math.max(0.05, Number(minutes) / 3)), ...large);

@@ -16,7 +16,13 @@ const config = {
     "@holo-fusion/ui",
   ],
   // They load WebAssembly, sockets and files by their own paths.
-  serverExternalPackages: ["@electric-sql/pglite", "@grpc/grpc-js", "fs-native-extensions", "pg"],
+  serverExternalPackages: [
+    "@electric-sql/pglite",
+    "@grpc/grpc-js",
+    "fs-native-extensions",
+    "pg",
+    "pglite-18",
+  ],
   turbopack: { root: join(import.meta.dirname, "..", "..") },
   devIndicators: false,
   // `npm run check` has checked the types, those of the routes too.

@@ -34,7 +34,7 @@ const options = {
   bundle: true,
   format: "esm",
   platform: "node",
-  target: "node20.19",
+  target: "node26",
   sourcemap: true,
   logLevel: "warning",
   plugins: [packagesOutside],

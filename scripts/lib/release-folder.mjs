@@ -2,19 +2,18 @@
 import { spawnSync } from "node:child_process";
 import { chmodSync, cpSync, mkdirSync, rmSync, writeFileSync } from "node:fs";
 import { basename, dirname, join, relative } from "node:path";
-import { tsImport } from "tsx/esm/api";
+import { releaseFacts } from "../../apps/node/src/release-facts.ts";
+import { ownPlatform } from "../../packages/release/src/check-release.ts";
+import { listFiles, measureFile } from "../../packages/release/src/files.ts";
+import {
+  formatManifest,
+  manifestFormat,
+  manifestName,
+} from "../../packages/release/src/manifest.ts";
+import { signatureName, signManifest } from "../../packages/release/src/signature.ts";
 import { copyConsole } from "./console-folder.mjs";
 import { copyPackage, packagesOf } from "./package-closure.mjs";
 import { root } from "./run.mjs";
-
-const load = (path) => tsImport(join(root, path), import.meta.url);
-const { ownPlatform } = await load("packages/release/src/check-release.ts");
-const { listFiles, measureFile } = await load("packages/release/src/files.ts");
-const { formatManifest, manifestFormat, manifestName } = await load(
-  "packages/release/src/manifest.ts",
-);
-const { signatureName, signManifest } = await load("packages/release/src/signature.ts");
-const { releaseFacts } = await load("apps/node/src/release-facts.ts");
 
 export const releaseName = (version) => `holo-fusion-${version}-${ownPlatform}`;
 

@@ -1,6 +1,15 @@
 import { existsSync } from "node:fs";
 import { fileURLToPath } from "node:url";
 
+/** It is that of `release-facts.ts`. The programs could not even be parsed by an older one, so this file uses nothing new. */
+const nodeMajorMin = 26;
+if (Number.parseInt(process.versions.node, 10) < nodeMajorMin) {
+  process.stderr.write(
+    `HoloFusion needs Node.js ${nodeMajorMin} or newer, and ${process.execPath} is ${process.versions.node}\n`,
+  );
+  process.exit(1);
+}
+
 const at = (path) => new URL(path, import.meta.url);
 /** In a release everything is beside this folder; in a checkout the console is a folder further up. */
 const folders = existsSync(at("../build.mjs"))

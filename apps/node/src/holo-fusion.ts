@@ -1,7 +1,6 @@
 import { setMaxListeners } from "node:events";
 import { setFlagsFromString } from "node:v8";
 import { main } from "@holo-fusion/engine/node/main";
-import { optimiseEarlyWhenBusy } from "./early-optimisation.ts";
 import { ownRelease } from "./own-release.ts";
 
 // One statement may wait for the answers of hundreds of ranges, all of which its cancellation ends.
@@ -26,7 +25,6 @@ await main({
   threadProgram: new URL("holo-thread.mjs", import.meta.url),
   writeOut: (text) => process.stdout.write(text),
   writeError: (text) => process.stderr.write(text),
-  onStarted: optimiseEarlyWhenBusy,
   onSignal(handler) {
     process.on("SIGTERM", handler);
     process.on("SIGINT", handler);

@@ -6,7 +6,7 @@ import {
 
 /** What a build from this source says in its manifest about the clusters that it can serve. */
 export const releaseFacts = {
-  nodeVersionMin: "20.19.0",
+  nodeVersionMin: "26.0.0",
   clusterVersionMin: ownVersions.min,
   clusterVersionMax: ownVersions.max,
   metadataVersion: metadataVersionNewest,

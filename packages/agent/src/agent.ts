@@ -48,16 +48,12 @@ export class Agent implements AgentApi {
   #journal: Journal = emptyJournal;
   #heardAtMs = 0;
 
-  readonly #opened: Promise<void>;
-  #setOpened = () => {};
+  readonly #opened = Promise.withResolvers<void>();
 
   /** Calls wait until it is opened. */
   constructor(parts: AgentParts) {
     this.#parts = parts;
-    this.#opened = new Promise((resolve) => {
-      this.#setOpened = resolve;
-    });
-    void this.#turns.take(() => this.#opened);
+    void this.#turns.take(() => this.#opened.promise);
   }
 
   /** Takes the node over or starts it, as the supervisor finds right. */
@@ -67,11 +63,11 @@ export class Agent implements AgentApi {
     await supervisor.open();
     this.#heardAtMs = clock.nowMs();
     this.#watch();
-    this.#setOpened();
+    this.#opened.resolve();
   }
 
   async observe(): Promise<AgentView> {
-    await this.#opened;
+    await this.#opened.promise;
     const { node, addresses, supervisor, releases } = this.#parts;
     return {
       node,
@@ -130,7 +126,7 @@ export class Agent implements AgentApi {
   }
 
   async listRuns(): Promise<readonly KeptRun[]> {
-    await this.#opened;
+    await this.#opened.promise;
     return this.#journal.runs;
   }
 
@@ -145,14 +141,14 @@ export class Agent implements AgentApi {
 
   /** From now on no step begins. It does not wait for the one that is under way. */
   async hold(hold: Hold): Promise<void> {
-    await this.#opened;
+    await this.#opened.promise;
     await this.#change((journal) => ({ ...journal, hold }));
     this.#parts.say(`held by ${hold.by}: ${hold.reason}`);
   }
 
   /** Rejects with EffectFailed while the file `hold` is there: only who can reach it takes it away. */
   async release(by: string): Promise<void> {
-    await this.#opened;
+    await this.#opened.promise;
     await this.#change(({ hold: _released, ...rest }) => rest);
     this.#parts.say(`released by ${by}`);
     if ((await this.#parts.readHoldFile()) !== undefined) {

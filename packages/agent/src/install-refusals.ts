@@ -12,6 +12,8 @@ export function remedyFor(problem: ReleaseProblem["kind"]): string {
       return "Send the release that was signed for this cluster, or start the agent with the public key of this one (--trusted-key).";
     case "otherPlatform":
       return "Build it on a machine like this one.";
+    case "nodeTooOld":
+      return "Install a newer Node.js there, restart the agent with it, and send the release again.";
     case "unknownFormat":
       return "Upgrade to a release in between first: its agent can read this one.";
     case "manifestMissing":

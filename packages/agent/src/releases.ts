@@ -185,7 +185,11 @@ export class Releases {
   }
 
   #inspect(folder: string): Promise<ReleaseCheck> {
-    return checkRelease(folder, { trustedKeys: this.#trustedKeys, platform: ownPlatform });
+    return checkRelease(folder, {
+      trustedKeys: this.#trustedKeys,
+      platform: ownPlatform,
+      nodeVersion: process.versions.node,
+    });
   }
 
   async #versions(): Promise<readonly string[]> {

@@ -43,10 +43,7 @@ class Machine {
 
   #launch(): NodeProcess {
     const pid = 100 + ++this.starts;
-    let resolve: (code: number) => void = () => {};
-    const exit = new Promise<number>((done) => {
-      resolve = done;
-    });
+    const { promise: exit, resolve } = Promise.withResolvers<number>();
     const end = (code: number) => {
       this.running = undefined;
       this.last = { pid, code };

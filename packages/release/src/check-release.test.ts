@@ -3,7 +3,7 @@ import { mkdir, mkdtemp, rm, symlink, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { dirname, join } from "node:path";
 import { afterEach, beforeEach, expect, test } from "vitest";
-import { checkRelease } from "./check-release.ts";
+import { checkRelease, type CheckOptions } from "./check-release.ts";
 import { listFiles, measureFile } from "./files.ts";
 import { formatManifest, manifestName, type ReleaseManifest } from "./manifest.ts";
 import { readPrivateKey, readPublicKey, signatureName, signManifest } from "./signature.ts";
@@ -47,8 +47,10 @@ async function writeManifest(changes: Record<string, unknown> = {}): Promise<str
   return text;
 }
 
-async function problems(trustedKeys: readonly KeyObject[] = [], platform = "linux-x64") {
-  const check = await checkRelease(folder, { trustedKeys, platform });
+const machine = { platform: "linux-x64", nodeVersion: "26.2.0" };
+
+async function problems(trustedKeys: readonly KeyObject[] = [], where: Partial<CheckOptions> = {}) {
+  const check = await checkRelease(folder, { ...machine, trustedKeys, ...where });
   return check.problems.map(({ kind, text }) => `${kind}: ${text}`);
 }
 
@@ -57,7 +59,7 @@ test("a release as it was built has no problems", async () => {
   const text = await writeManifest();
   await writeFile(join(folder, signatureName), signManifest(Buffer.from(text), privateKey));
 
-  const check = await checkRelease(folder, { trustedKeys: [publicKey], platform: "linux-x64" });
+  const check = await checkRelease(folder, { ...machine, trustedKeys: [publicKey] });
 
   expect(check).toMatchObject({ signature: "valid", problems: [], manifest: { version: "1.4.0" } });
   expect(check.manifest?.files.map(({ path }) => path)).toEqual([
@@ -108,9 +110,14 @@ test("a release for another platform, of an unknown format, or of no kind at all
     `manifestMissing: ${folder} has no release.json, so it holds no release`,
   ]);
   await writeManifest();
-  expect(await problems([], "darwin-arm64")).toEqual([
+  expect(await problems([], { platform: "darwin-arm64" })).toEqual([
     "otherPlatform: the release is built for linux-x64, and this machine is darwin-arm64",
   ]);
+  await writeManifest({ nodeVersionMin: "26.10.0" });
+  expect(await problems()).toEqual([
+    "nodeTooOld: the release needs Node.js 26.10.0 or newer, and this machine runs 26.2.0",
+  ]);
+  expect(await problems([], { nodeVersion: "26.10.0" })).toEqual([]);
   await writeManifest({ format: 2, files: "in a form of its own" });
   expect(await problems()).toEqual([
     "unknownFormat: release.json: it has format 2, and this program reads format 1; use the programs of a newer release",

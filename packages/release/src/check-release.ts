@@ -4,6 +4,7 @@ import { join } from "node:path";
 import { listFiles, measureFile, readIfThere } from "./files.ts";
 import { ManifestError, manifestName, parseManifest, type ReleaseManifest } from "./manifest.ts";
 import { isSignedBy, signatureName } from "./signature.ts";
+import { compareVersions } from "./version.ts";
 
 export interface ReleaseProblem {
   readonly kind:
@@ -13,6 +14,7 @@ export interface ReleaseProblem {
     | "signatureMissing"
     | "signatureInvalid"
     | "otherPlatform"
+    | "nodeTooOld"
     | "fileMissing"
     | "fileChanged"
     | "fileAdded";
@@ -36,6 +38,8 @@ export interface CheckOptions {
   readonly trustedKeys: readonly KeyObject[];
   /** Where it is meant to run. */
   readonly platform: string;
+  /** That of the Node.js which is meant to run it. */
+  readonly nodeVersion: string;
 }
 
 /** The platform of this process, as manifests name it. */
@@ -67,6 +71,10 @@ export async function checkRelease(folder: string, options: CheckOptions): Promi
   if (manifest.platform !== options.platform) {
     const text = `the release is built for ${manifest.platform}, and this machine is ${options.platform}`;
     problems.push({ kind: "otherPlatform", text });
+  }
+  if (compareVersions(options.nodeVersion, manifest.nodeVersionMin) < 0) {
+    const text = `the release needs Node.js ${manifest.nodeVersionMin} or newer, and this machine runs ${options.nodeVersion}`;
+    problems.push({ kind: "nodeTooOld", text });
   }
   problems.push(...(await fileProblems(folder, manifest)));
   const manifestHash = createHash("sha256").update(bytes).digest("hex");

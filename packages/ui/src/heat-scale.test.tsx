@@ -1,11 +1,11 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, test } from "vitest";
 import { heatFraction, heatLines, heatValue, hottestOf } from "./heat-scale.tsx";
 import { rowWindow } from "./virtual-table.tsx";
 
 describe("the scale of heat", () => {
-  test("goes from nothing to the most, and never falls", () => {
-    fc.assert(
+  test("goes from nothing to the most, and never falls", async () => {
+    await fc.assert(
       fc.property(
         fc.double({ min: 0, max: 1e9, noNaN: true }),
         fc.double({ min: 0, max: 1e9, noNaN: true }),
@@ -29,8 +29,8 @@ describe("the scale of heat", () => {
 });
 
 describe("lines of a heatmap", () => {
-  test("hold every row exactly once, in order", () => {
-    fc.assert(
+  test("hold every row exactly once, in order", async () => {
+    await fc.assert(
       fc.property(fc.nat(6_000), fc.integer({ min: 1, max: 300 }), (rows, linesMax) => {
         const lines = heatLines(rows, linesMax);
         expect(lines.length).toBe(Math.min(rows, linesMax));
@@ -52,8 +52,8 @@ describe("lines of a heatmap", () => {
   });
 });
 
-test("the window of a long table holds what is in sight and stays inside it", () => {
-  fc.assert(
+test("the window of a long table holds what is in sight and stays inside it", async () => {
+  await fc.assert(
     fc.property(
       fc.nat(6_000),
       fc.integer({ min: 1, max: 60 }),

@@ -3,7 +3,6 @@ import type {
   NodeAdmission as AdmissionOfNode,
   RefusalCount,
 } from "@holo-fusion/admin-api/admission";
-import { groupBy } from "./group-by.ts";
 import type { Source } from "./source.ts";
 
 /** What can be short on a node, in the order in which it is shown. */
@@ -62,7 +61,7 @@ export function refusalsOf({ nodes }: AdmissionReport): Refusals[] {
   const counted = nodes.flatMap(({ nodeId, refusals }) =>
     refusals.filter(({ count }) => count > 0).map((refusal) => ({ nodeId, refusal })),
   );
-  const groups = groupBy(counted, ({ refusal }) =>
+  const groups = Map.groupBy(counted, ({ refusal }) =>
     [refusal.sqlstate, refusal.reason, refusal.className].join("/"),
   );
   return [...groups.values()]

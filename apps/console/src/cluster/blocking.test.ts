@@ -1,4 +1,4 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, test } from "vitest";
 import { blockingFigures, blockingTrees, type BlockingTree } from "./blocking.ts";
 import type { Session } from "./sessions.ts";
@@ -84,12 +84,12 @@ test("a circle is a deadlock whose root has waited longest", () => {
   expect(trees[0]?.isDeadlock).toBe(true);
 });
 
-test("whoever waits is in one tree, once, below a root that waits for nobody or closes a circle", () => {
+test("whoever waits is in one tree, once, below a root that waits for nobody or closes a circle", async () => {
   const session = fc.record({
     blockers: fc.uniqueArray(fc.integer({ min: 1, max: 30 }), { maxLength: 3 }),
     sinceMs: fc.nat(1_000),
   });
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(session, { maxLength: 30 }), (drafts) => {
       const sessions = drafts.map(({ blockers, sinceMs }, index) =>
         waits(index + 1, blockers, sinceMs),

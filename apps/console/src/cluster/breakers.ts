@@ -1,4 +1,3 @@
-import { groupBy } from "./group-by.ts";
 import type { BreakerList, BreakerView } from "@holo-fusion/admin-api/breaker";
 import type { Heard } from "./source.ts";
 
@@ -91,7 +90,7 @@ export interface Target {
  * sick, it is; when one of several does, the way between them is, or the one who asks.
  */
 export function sickTargets(breakers: readonly Breaker[]): Target[] {
-  const byTarget = groupBy(pairsOf(breakers).values(), ({ targetNode }) => targetNode);
+  const byTarget = Map.groupBy(pairsOf(breakers).values(), ({ targetNode }) => targetNode);
   return [...byTarget]
     .map(([nodeId, all]) => {
       const callers = worstFirst(all);

@@ -6,7 +6,6 @@ import type {
   KnobView,
 } from "@holo-fusion/admin-api/knob";
 import { formatAmount, formatBytes, formatCount, formatDuration } from "../format/format.ts";
-import { groupBy } from "./group-by.ts";
 import type { Heard } from "./source.ts";
 
 export interface KnobList {
@@ -63,7 +62,7 @@ export function spreadOf(
   const all = [...new Set([fromNode, ...nodeIds, ...differing.keys()])]
     .toSorted((a, b) => a - b)
     .map((nodeId) => ({ nodeId, value: differing.get(nodeId) ?? knob.value }));
-  const groups = [...groupBy(all, ({ value }) => value)];
+  const groups = [...Map.groupBy(all, ({ value }) => value)];
   const [common] = groups.toSorted(([, a], [, b]) => b.length - a.length)[0] ?? [knob.value];
   return { common, others: all.filter(({ value }) => value !== common) };
 }

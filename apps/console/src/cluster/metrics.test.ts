@@ -1,4 +1,4 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, test } from "vitest";
 import {
   growthInSteps,
@@ -54,8 +54,8 @@ test("what nobody measured is a gap and not a zero", () => {
   ]);
 });
 
-test("no growth is lost or made up, however steps and readings lie", () => {
-  fc.assert(
+test("no growth is lost or made up, however steps and readings lie", async () => {
+  await fc.assert(
     fc.property(
       fc.array(
         fc.record({
@@ -94,9 +94,9 @@ function bucketsOf(values: readonly number[], bounds: readonly number[]): Bucket
   }));
 }
 
-test("a percentile lies in the bucket of the value that has that rank", () => {
+test("a percentile lies in the bucket of the value that has that rank", async () => {
   const bounds = [1, 2, 5, 10, 20, 50, 100];
-  fc.assert(
+  await fc.assert(
     fc.property(
       fc.array(fc.integer({ min: 1, max: 100 }), { minLength: 1, maxLength: 200 }),
       fc.constantFrom(0.5, 0.95, 0.99),

@@ -1,5 +1,5 @@
 import type { RangeProblem } from "@holo-fusion/admin-api/topology";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, test } from "vitest";
 import { shardRow } from "./fixtures.ts";
 import {
@@ -51,7 +51,7 @@ describe("the list of shards", () => {
     expect(idsOf(filter)).toEqual(expected);
   });
 
-  test("no order loses or invents a shard", () => {
+  test("no order loses or invents a shard", async () => {
     const anyRow = fc
       .record({
         id: fc.nat(500),
@@ -59,7 +59,7 @@ describe("the list of shards", () => {
         problems: fc.uniqueArray(fc.constantFrom(...shardProblems)),
       })
       .map(({ id, reads, problems }) => shardRow(id, { readsPerSecond: reads, problems }));
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(anyRow), fc.constantFrom(...shardOrders), (some, order) => {
         const selected = selectShards(some, { ...everything, order });
         expect(new Set(selected)).toEqual(new Set(some));

@@ -14,7 +14,9 @@ vi.mock("./console.ts", () => ({
     opened.count++;
     return new Promise(() => {});
   },
-  stopConsole: async () => void opened.closed++,
+  stopConsole: async () => {
+    opened.closed++;
+  },
 }));
 const { startProcess } = await import("./process.ts");
 

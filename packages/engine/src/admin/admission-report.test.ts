@@ -20,7 +20,8 @@ test("another node is told the whole report, or that there is none yet", async (
   admissionReports(starting, () => undefined);
   await expect(runtime.clock.run(reports.of(3, null, 1_000))).rejects.toThrow();
   // One of another release does not know the question, and is named like one that is silent.
-  void new Calls(runtime, network.attach(4));
+  // oxlint-disable-next-line no-new
+  new Calls(runtime, network.attach(4));
   await expect(runtime.clock.run(reports.of(4, null, 1_000))).rejects.toThrow("unknownMethod");
 });
 

@@ -86,9 +86,9 @@ function isSameAs(expected: Uint8Array): (bytes: Uint8Array) => boolean {
   return (bytes) => Buffer.from(expected).equals(bytes);
 }
 
-test("what was written is read back, and the buffer may be used again", () => {
+test("what was written is read back, and the buffer may be used again", async () => {
   const writer = new ByteWriter(1);
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(field), (fields) => {
       writer.reset();
       for (const { kind, value } of fields) (writer[kind] as (v: unknown) => void)(value);
@@ -124,8 +124,8 @@ test("a varint that is too long or too large is refused", () => {
   );
 });
 
-test("encoded timestamps order like timestamps", () => {
-  fc.assert(
+test("encoded timestamps order like timestamps", async () => {
+  await fc.assert(
     fc.property(timestamp, timestamp, (a, b) => {
       const encoded = [a, b].map((t) => new ByteWriter().timestamp(t).finish());
       const order = Buffer.compare(encoded[0] ?? Buffer.alloc(0), encoded[1] ?? Buffer.alloc(0));
@@ -134,7 +134,7 @@ test("encoded timestamps order like timestamps", () => {
   );
 });
 
-test("CRC-32C agrees with the published values and with the bitwise definition", () => {
+test("CRC-32C agrees with the published values and with the bitwise definition", async () => {
   // RFC 3720, appendix B.4, and the usual check value.
   expect(crc32c(Buffer.from("123456789"))).toBe(0xe3069283);
   expect(crc32c(Buffer.alloc(32))).toBe(0x8a9136aa);
@@ -147,7 +147,7 @@ test("CRC-32C agrees with the published values and with the bitwise definition",
     }
     return ~crc >>> 0;
   };
-  fc.assert(
+  await fc.assert(
     fc.property(fc.uint8Array({ maxLength: 100 }), fc.nat(100), (bytes, cut) => {
       expect(crc32c(bytes)).toBe(bitwise(bytes));
       const at = Math.min(cut, bytes.length);
@@ -156,14 +156,14 @@ test("CRC-32C agrees with the published values and with the bitwise definition",
   );
 });
 
-test("keys and texts on both sides of the length that is read without Buffer", () => {
+test("keys and texts on both sides of the length that is read without Buffer", async () => {
   const bytes = fc.uint8Array({ maxLength: 80, size: "max" });
   const text = fc.string({
     unit: fc.constantFrom("a", "b", "c", "\0", "\x7f"),
     maxLength: 30,
     size: "max",
   });
-  fc.assert(
+  await fc.assert(
     fc.property(bytes, text, fc.constantFrom("", "\x80", "é", "€"), (key, ascii, last) => {
       expect(keyString(key)).toBe(Buffer.from(key).toString("latin1"));
       expect(keyString(Buffer.from(key))).toBe(keyString(key));

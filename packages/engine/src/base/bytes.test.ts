@@ -1,11 +1,11 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, test } from "vitest";
 import { ByteWriter } from "./byte-writer.ts";
 import { isKeyAfter, keyAfter, setUint32At } from "./bytes.ts";
 
-test("the key after another is that one and a zero byte", () => {
+test("the key after another is that one and a zero byte", async () => {
   const keys = fc.uint8Array({ max: 1, maxLength: 3 });
-  fc.assert(
+  await fc.assert(
     fc.property(keys, keys, (key, other) => {
       const after = Buffer.concat([key, Buffer.of(0)]);
       expect(after.equals(keyAfter(key))).toBe(true);

@@ -4,7 +4,7 @@ import * as fc from "fast-check";
 import { expect, test } from "vitest";
 import { ChurnMap } from "./churn-map.ts";
 
-test("it has the entries of a Map, in their order", () => {
+test("it has the entries of a Map, in their order", async () => {
   const steps = fc.array(fc.tuple(fc.boolean(), fc.nat(12)), { minLength: 600, maxLength: 900 });
   const isLikeMap = fc.property(steps, (all) => {
     const [map, twin] = [new ChurnMap<number, number>(), new Map<number, number>()];
@@ -21,7 +21,7 @@ test("it has the entries of a Map, in their order", () => {
       ]);
     }
   });
-  fc.assert(isLikeMap, { seed: 17, numRuns: 10 });
+  await fc.assert(isLikeMap, { seed: 17, numRuns: 10 });
 });
 
 test("entries that have left do not reach the old generation", () => {

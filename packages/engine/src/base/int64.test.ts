@@ -1,4 +1,4 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, test } from "vitest";
 import { bigintOf, numberOf } from "./int64.ts";
 
@@ -8,8 +8,8 @@ const nearEdges = fc
   .map(([bits, offset, sign]) => sign * 2n ** bits + offset);
 const bigints = fc.oneof(nearEdges, fc.bigInt(-(2n ** 65n), 2n ** 65n));
 
-test("both ways give what the language's conversions do", () => {
-  fc.assert(
+test("both ways give what the language's conversions do", async () => {
+  await fc.assert(
     fc.property(bigints, (value) => {
       expect(numberOf(value)).toBe(Number(value));
       expect(bigintOf(Number(value))).toBe(BigInt(Number(value)));

@@ -1,4 +1,4 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, test } from "vitest";
 import { bucketOf, bucketsMax, getBucket, setBucket } from "./key-bucket.ts";
 import { KeyWriter } from "./key-encoding.ts";
@@ -30,11 +30,11 @@ test("rows lie where they did: buckets never change", () => {
   `);
 });
 
-test("keys in a row spread over the buckets, from wherever they begin", () => {
+test("keys in a row spread over the buckets, from wherever they begin", async () => {
   const starts = fc.integer({ min: -1_000_000_000, max: 1_000_000_000 });
   const steps = fc.constantFrom(1, 2, 10, 256, 1_000);
   const bucketCounts = fc.constantFrom(2, 3, 8, 16, 32, 60);
-  fc.assert(
+  await fc.assert(
     fc.property(starts, steps, bucketCounts, (start, step, buckets) => {
       const rowsPerBucket = 200;
       const counts = new Array<number>(buckets).fill(0);
@@ -51,8 +51,8 @@ test("keys in a row spread over the buckets, from wherever they begin", () => {
   );
 });
 
-test("a bucket is read back from where it was written", () => {
-  fc.assert(
+test("a bucket is read back from where it was written", async () => {
+  await fc.assert(
     fc.property(fc.integer({ min: 0, max: bucketsMax - 1 }), (bucket) => {
       const key = Uint8Array.of(2, 0, 0, 9);
       setBucket(key, 1, bucket);

@@ -14,12 +14,12 @@ function encode<Value>(write: Write<Value>, value: Value, descending = false): B
 }
 
 /** Encoded order must be `compare`'s, equal for equal values, and no encoding a prefix of another. */
-function checkOrder<Value>(
+async function checkOrder<Value>(
   values: fc.Arbitrary<Value>,
   write: Write<Value>,
   compare: (a: Value, b: Value) => number,
-): void {
-  fc.assert(
+): Promise<void> {
+  await fc.assert(
     fc.property(values, values, (a, b) => {
       const [keyA, keyB] = [encode(write, a), encode(write, b)];
       expect(Math.sign(Buffer.compare(keyA, keyB))).toBe(Math.sign(compare(a, b)));
@@ -49,12 +49,12 @@ const int64 = fc.oneof(
   fc.bigInt({ min: -300n, max: 300n }),
 );
 
-test("int64 orders by value and comes back", () => {
-  checkOrder(int64, (writer, value) => writer.int64(value), order);
+test("int64 orders by value and comes back", async () => {
+  await checkOrder(int64, (writer, value) => writer.int64(value), order);
   for (const value of int64Edges) {
     expect(new KeyReader(encode((w, v) => w.int64(v), value)).int64()).toBe(value);
   }
-  fc.assert(
+  await fc.assert(
     fc.property(int64, (value) => {
       const reader = new KeyReader(encode((w, v) => w.int64(v), value));
       expect(reader.int64()).toBe(value);
@@ -63,11 +63,11 @@ test("int64 orders by value and comes back", () => {
   );
 });
 
-test("an integer has one key, whether it comes as a number or a bigint", () => {
+test("an integer has one key, whether it comes as a number or a bigint", async () => {
   const safe = int64.filter(
     (value) => BigInt(Number(value)) === value && Number.isSafeInteger(Number(value)),
   );
-  fc.assert(
+  await fc.assert(
     fc.property(safe, (value) => {
       const asNumber = encode((w, v) => w.integer(v), Number(value));
       expect(asNumber).toEqual(encode((w, v) => w.int64(v), value));
@@ -83,13 +83,13 @@ const float = fc.oneof(
 );
 const floatRank = (value: number) => (Number.isNaN(value) ? 1 : 0);
 
-test("floats order with NaN last and -0 equal to 0", () => {
-  checkOrder(
+test("floats order with NaN last and -0 equal to 0", async () => {
+  await checkOrder(
     float,
     (writer, value) => writer.float64(value),
     (a, b) => floatRank(a) - floatRank(b) || (floatRank(a) === 1 ? 0 : order(a, b)),
   );
-  fc.assert(
+  await fc.assert(
     fc.property(float, (value) => {
       const back = new KeyReader(encode((w, v) => w.float64(v), value)).float64();
       expect(back).toBe(value === 0 ? 0 : value);
@@ -127,9 +127,9 @@ function compareDecimals(a: KeyDecimal, b: KeyDecimal): number {
   return order(a.coefficient * 10n ** BigInt(b.scale), b.coefficient * 10n ** BigInt(a.scale));
 }
 
-test("numerics order by value whatever their scale", () => {
-  checkOrder(decimal, (writer, value) => writer.numeric(value), compareDecimals);
-  fc.assert(
+test("numerics order by value whatever their scale", async () => {
+  await checkOrder(decimal, (writer, value) => writer.numeric(value), compareDecimals);
+  await fc.assert(
     fc.property(decimal, (value) => {
       const reader = new KeyReader(encode((w, v) => w.numeric(v), value));
       expect(compareDecimals(reader.numeric(), value)).toBe(0);
@@ -147,13 +147,13 @@ const text = fc.oneof(
   fc.string({ unit: fc.constantFrom("a", "b", "\0", "\x01", "é", "😀", "\uffff"), maxLength: 4 }),
 );
 
-test("text orders by UTF-8 bytes", () => {
-  checkOrder(
+test("text orders by UTF-8 bytes", async () => {
+  await checkOrder(
     text,
     (writer, value) => writer.text(value),
     (a, b) => Buffer.compare(Buffer.from(a), Buffer.from(b)),
   );
-  fc.assert(
+  await fc.assert(
     fc.property(text, (value) => {
       const reader = new KeyReader(encode((w, v) => w.text(v), value));
       expect(reader.text()).toBe(value);
@@ -166,13 +166,13 @@ const someBytes = fc
   .array(fc.constantFrom(0, 1, 2, 0xfe, 0xff), { maxLength: 6 })
   .map((b) => Uint8Array.from(b));
 
-test("bytea orders bytewise, zeros and prefixes included", () => {
-  checkOrder(
+test("bytea orders bytewise, zeros and prefixes included", async () => {
+  await checkOrder(
     someBytes,
     (writer, value) => writer.bytes(value),
     (a, b) => Buffer.compare(a, b),
   );
-  fc.assert(
+  await fc.assert(
     fc.property(someBytes, (value) => {
       expect(new KeyReader(encode((w, v) => w.bytes(v), value)).bytes()).toEqual(value);
     }),
@@ -191,13 +191,13 @@ type IntervalParts = { months: number; days: number; micros: bigint };
 const spanOf = ({ months, days, micros }: IntervalParts) =>
   (BigInt(months) * 30n + BigInt(days)) * 86_400_000_000n + micros;
 
-test("intervals order by their span", () => {
-  checkOrder(
+test("intervals order by their span", async () => {
+  await checkOrder(
     interval,
     (writer, value) => writer.interval(value),
     (a, b) => order(spanOf(a), spanOf(b)),
   );
-  fc.assert(
+  await fc.assert(
     fc.property(interval, (value) => {
       const reader = new KeyReader(encode((w, v) => w.interval(v), value));
       expect(reader.intervalSpan()).toBe(spanOf(value));
@@ -205,14 +205,14 @@ test("intervals order by their span", () => {
   );
 });
 
-test("booleans, uuids and ids order and come back", () => {
-  checkOrder(
+test("booleans, uuids and ids order and come back", async () => {
+  await checkOrder(
     fc.boolean(),
     (writer, value) => writer.boolean(value),
     (a, b) => Number(a) - Number(b),
   );
   const uuid = fc.uint8Array({ minLength: 16, maxLength: 16 });
-  checkOrder(
+  await checkOrder(
     uuid,
     (writer, value) => writer.uuid(value),
     (a, b) => Buffer.compare(a, b),
@@ -222,7 +222,7 @@ test("booleans, uuids and ids order and come back", () => {
     fc.nat(300),
     fc.constantFrom(239, 240, 255, 256, 65_535, 65_536),
   );
-  fc.assert(
+  await fc.assert(
     fc.property(id, id, (a, b) => {
       const [keyA, keyB] = [encode((w, v) => w.id(v), a), encode((w, v) => w.id(v), b)];
       expect(Math.sign(Buffer.compare(keyA, keyB))).toBe(Math.sign(a - b));
@@ -274,8 +274,8 @@ const twoRows = columns.chain((types) => {
   }));
 });
 
-test("composite keys order column by column, nulls last when ascending and first when descending", () => {
-  fc.assert(
+test("composite keys order column by column, nulls last when ascending and first when descending", async () => {
+  await fc.assert(
     fc.property(twoRows, ({ types, a, b }) => {
       const key = (row: readonly Cell[]) => {
         const writer = new KeyWriter().reset(Buffer.from([2, 100, 1]));
@@ -298,7 +298,7 @@ test("composite keys order column by column, nulls last when ascending and first
   );
 });
 
-test("a damaged key is refused, never read past its end", () => {
+test("a damaged key is refused, never read past its end", async () => {
   const reads: ((reader: KeyReader) => unknown)[] = [
     (r) => r.boolean(),
     (r) => r.integer(),
@@ -311,7 +311,7 @@ test("a damaged key is refused, never read past its end", () => {
     (r) => r.intervalSpan(),
     (r) => r.id(),
   ];
-  fc.assert(
+  await fc.assert(
     fc.property(fc.uint8Array({ maxLength: 20 }), fc.constantFrom(...reads), (bytes, read) => {
       const reader = new KeyReader(bytes);
       try {

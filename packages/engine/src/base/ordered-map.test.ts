@@ -2,7 +2,7 @@ import * as fc from "fast-check";
 import { expect, test } from "vitest";
 import { OrderedMap } from "./ordered-map.ts";
 
-test("behaves like a sorted array of entries", () => {
+test("behaves like a sorted array of entries", async () => {
   const key = fc.oneof(
     fc.string({ maxLength: 3 }),
     fc.integer({ min: 0, max: 400 }).map((n) => String.fromCharCode(n & 255, n >> 8)),
@@ -12,7 +12,7 @@ test("behaves like a sorted array of entries", () => {
     { weight: 1, arbitrary: fc.record({ kind: fc.constant("delete"), key }) },
     { weight: 1, arbitrary: fc.record({ kind: fc.constant("walk"), key }) },
   );
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(step, { maxLength: 600, size: "max" }), (steps) => {
       const map = new OrderedMap<number>();
       const twin = new Map<string, number>();

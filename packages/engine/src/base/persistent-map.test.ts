@@ -1,12 +1,12 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, test } from "vitest";
 import { PersistentMap } from "./persistent-map.ts";
 
 const key = fc.integer({ min: 0, max: 30 });
 const change = fc.tuple(key, fc.option(fc.integer(), { nil: undefined }));
 
-test("each copy has what a plain map has after the same changes, and later ones leave it alone", () => {
-  fc.assert(
+test("each copy has what a plain map has after the same changes, and later ones leave it alone", async () => {
+  await fc.assert(
     fc.property(
       fc.array(fc.tuple(key, fc.integer())),
       fc.array(fc.array(change, { maxLength: 12 }), { maxLength: 40 }),

@@ -1,4 +1,4 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, test } from "vitest";
 import { onAbort, QuickSignal } from "./quick-signal.ts";
 
@@ -30,13 +30,13 @@ function seenWith(signal: AbortSignal, abort: (reason: Error) => void, steps: re
   return seen;
 }
 
-test("it behaves as the signal of an AbortController does", () => {
+test("it behaves as the signal of an AbortController does", async () => {
   const step = fc.oneof(
     { arbitrary: fc.constant<Step>("wait"), weight: 5 },
     { arbitrary: fc.record({ ends: fc.nat(6) }), weight: 3 },
     fc.constant<Step>("abort"),
   );
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(step, { maxLength: 20, size: "max" }), (steps) => {
       const [quick, controller] = [new QuickSignal(), new AbortController()];
       expect(seenWith(quick, (reason) => quick.abort(reason), steps)).toEqual(

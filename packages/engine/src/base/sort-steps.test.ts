@@ -1,11 +1,11 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, test } from "vitest";
 import { sortSteps, sortStepsByNumber } from "./sort-steps.ts";
 import { allSteps } from "./steps.ts";
 
-test("the order is that of Array.prototype.sort, equal items included, and others get their turns", () => {
+test("the order is that of Array.prototype.sort, equal items included, and others get their turns", async () => {
   const items = fc.array(fc.nat(20), { minLength: 0, maxLength: 5_000, size: "max" });
-  fc.assert(
+  await fc.assert(
     fc.property(items, (keys) => {
       const entries = keys.map((key, place) => ({ key, place }));
       const compare = (a: { key: number }, b: { key: number }): number => a.key - b.key;
@@ -20,9 +20,9 @@ test("the order is that of Array.prototype.sort, equal items included, and other
   );
 });
 
-test("so is that of items with numbers that say only a part of it", () => {
+test("so is that of items with numbers that say only a part of it", async () => {
   const items = fc.array(fc.integer({ min: -20, max: 20 }), { maxLength: 9_000, size: "max" });
-  fc.assert(
+  await fc.assert(
     fc.property(items, (keys) => {
       const entries = keys.map((key, place) => ({ key, place }));
       const compare = (a: { key: number }, b: { key: number }): number => a.key - b.key;

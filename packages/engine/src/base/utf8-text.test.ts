@@ -1,4 +1,4 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, test } from "vitest";
 import { textOfUtf8 } from "./utf8-text.ts";
 
@@ -22,11 +22,11 @@ test("any four such bytes are read as the runtime reads them, and none behind th
   expect(wrong).toEqual([]);
 });
 
-test("so is any part of a text, also one that begins with a byte order mark or ends inside a character", () => {
+test("so is any part of a text, also one that begins with a byte order mark or ends inside a character", async () => {
   const part = fc.oneof(fc.string({ unit: "binary" }), fc.string());
   const times = fc.constantFrom(1, 20, 300);
   const cut = fc.integer({ min: 0, max: 3 });
-  fc.assert(
+  await fc.assert(
     fc.property(part, times, cut, cut, (text, count, start, short) => {
       const bytes = Buffer.from(`\ufeff${text.repeat(count)}`);
       const end = Math.max(start, bytes.length - short);

@@ -1,4 +1,4 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, test } from "vitest";
 import { changeColumn, withoutColumn } from "./changed-table.ts";
 import type { ColumnDescriptor, TableDescriptor } from "./descriptor.ts";
@@ -79,9 +79,9 @@ test("a harmful change among harmless ones sets a fence", () => {
   ]);
 });
 
-test("versions that share their parts get the fences of versions that share nothing", () => {
+test("versions that share their parts get the fences of versions that share nothing", async () => {
   const step = fc.tuple(fc.constantFrom(...Object.values(steps)), fc.integer({ min: 2, max: 6 }));
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(step, { maxLength: 4 }), (chosen) => {
       expect(fencesOfSteps(chosen)).toEqual(fencesOfSteps(chosen, structuredClone));
     }),

@@ -1,4 +1,4 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, test, vi } from "vitest";
 import type { Timestamp } from "#base/hlc.ts";
 import { simRuntime } from "#runtime/sim/sim-runtime.ts";
@@ -49,7 +49,7 @@ test("a node that follows the journal has the catalog that is read whole, at any
     reads: fc.array(fc.tuple(fc.nat(1), fc.oneof(fc.constant(0), fc.nat(20))), { maxLength: 2 }),
   });
   await fc.assert(
-    fc.asyncProperty(fc.array(step, { minLength: 30, maxLength: 50 }), async (steps) => {
+    fc.property(fc.array(step, { minLength: 30, maxLength: 50 }), async (steps) => {
       const kv = new MemoryKv();
       // The last one has not heard yet that the upgrade is finalised.
       const writers = [await connect(kv, 1), await connect(kv, 2), await connect(kv, 3, 11)];

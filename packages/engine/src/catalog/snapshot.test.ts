@@ -1,4 +1,4 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, test } from "vitest";
 import { simRuntime } from "#runtime/sim/sim-runtime.ts";
 import { MemoryKv } from "#testing/memory-kv.ts";
@@ -74,7 +74,7 @@ const beginning = "CREATE TABLE t0 (id serial PRIMARY KEY, v int); CREATE TYPE c
 test("a catalog that was changed step by step is the one that is read as a whole, in each database", async () => {
   const step = fc.record({ text: statement, at: fc.nat(2), isRead: fc.boolean() });
   await fc.assert(
-    fc.asyncProperty(fc.array(step, { minLength: 15, maxLength: 30 }), async (steps) => {
+    fc.property(fc.array(step, { minLength: 15, maxLength: 30 }), async (steps) => {
       const kv = new MemoryKv();
       const client = await SqlClient.open(kv, simRuntime(1));
       const first = await client.connect();

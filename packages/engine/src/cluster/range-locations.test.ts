@@ -1,4 +1,4 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, test } from "vitest";
 import { compareBytes } from "#base/bytes.ts";
 import { spansOverlap } from "#base/spans.ts";
@@ -99,13 +99,13 @@ const steps = fc.array(fc.tuple(fc.integer({ min: 1, max: placesMax - 1 }), fc.b
 });
 
 describe("known locations", () => {
-  test("are those of a plain list, in whatever order ranges are heard of", () => {
+  test("are those of a plain list, in whatever order ranges are heard of", async () => {
     const action = fc.record({
       account: fc.nat(),
       leaseholder: fc.integer({ min: 0, max: 3 }),
       kind: fc.constantFrom("learn", "learn", "learn", "learn", "forget", "leaseholder"),
     });
-    fc.assert(
+    await fc.assert(
       fc.property(steps, fc.array(action, { maxLength: 80 }), (made, actions) => {
         const accounts = history(made);
         const locations = new RangeLocations(1_000);
@@ -139,9 +139,9 @@ describe("known locations", () => {
     );
   });
 
-  test("end as the ranges are, once every account was heard, in any order", () => {
-    fc.assert(
-      fc.property(steps, fc.infiniteStream(fc.nat()), (made, order) => {
+  test("end as the ranges are, once every account was heard, in any order", async () => {
+    await fc.assert(
+      fc.property(steps, fc.iterator(fc.nat()), (made, order) => {
         const accounts = [...history(made)];
         const latest = new RangeLocations(1_000);
         for (const account of accounts) latest.learn(account, 0);

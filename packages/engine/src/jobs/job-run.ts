@@ -101,8 +101,8 @@ export class JobRun {
   async resumed(signal: AbortSignal): Promise<void> {
     const wakers = this.#pause?.wakers;
     if (wakers !== undefined && !signal.aborted) {
-      let wake = (): void => {};
-      const woken = new Promise<void>((resolve) => (wake = resolve));
+      const { promise: woken, resolve } = Promise.withResolvers<void>();
+      const wake = () => resolve();
       wakers.add(wake);
       signal.addEventListener("abort", wake);
       await woken;

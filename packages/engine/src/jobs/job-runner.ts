@@ -160,16 +160,16 @@ export class JobRunner {
     });
     const run = new JobRun(record, runId, clock);
     const stopRenewing = clock.every(renewMs, () => void this.#renew(run));
-    let ended = (): void => {};
+    const ended = Promise.withResolvers<void>();
     this.#attendedCount++;
-    this.#keep(run, new Promise((resolve) => (ended = resolve)));
+    this.#keep(run, ended.promise);
     const end = async (error: SqlError | undefined): Promise<boolean> => {
       stopRenewing();
       try {
         return await this.#endAttended(run, error);
       } finally {
         this.#attendedCount--;
-        ended();
+        ended.resolve();
       }
     };
     return { run, end };
@@ -231,8 +231,7 @@ export class JobRunner {
   async #changeOf(id: number, sleep: Promise<void>): Promise<void> {
     const wakers = this.#waiting.get(id) ?? new Set();
     this.#waiting.set(id, wakers);
-    let wake = (): void => {};
-    const woken = new Promise<void>((resolve) => (wake = resolve));
+    const { promise: woken, resolve: wake } = Promise.withResolvers<void>();
     wakers.add(wake);
     try {
       await Promise.race([sleep, woken]);

@@ -1,4 +1,4 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, test } from "vitest";
 import { BatchSize } from "./batch-size.ts";
 
@@ -19,8 +19,8 @@ test("a slow or failed batch halves it, fast ones bring it back, small ones say 
   expect(size.rowsMax).toBe(1_024);
 });
 
-test("never above the knobs, which hold at once when they change, and never nothing", () => {
-  fc.assert(
+test("never above the knobs, which hold at once when they change, and never nothing", async () => {
+  await fc.assert(
     fc.property(
       fc.array(fc.record({ tookMs: fc.nat(400), rowsMax: fc.integer({ min: 1, max: 5_000 }) })),
       (steps) => {

@@ -1,4 +1,4 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, test } from "vitest";
 import { Breaker, type ProbeOutcome } from "./breaker.ts";
 
@@ -67,8 +67,8 @@ const step: fc.Arbitrary<Step> = fc.oneof(
   fc.record({ kind: fc.constant("wait" as const), ms: fc.nat(150) }),
 );
 
-test("at most one probe counts at a time, and it is never shut for good", () => {
-  fc.assert(
+test("at most one probe counts at a time, and it is never shut for good", async () => {
+  await fc.assert(
     fc.property(fc.array(step, { maxLength: 60 }), (steps) => {
       const breaker = new Breaker(knobs, 0);
       const probes: number[] = [];

@@ -1,4 +1,4 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, test } from "vitest";
 import { assert } from "#base/assert.ts";
 import { MalformedBytes } from "#base/byte-reader.ts";
@@ -267,8 +267,8 @@ const response: fc.Arbitrary<RangeResponse> = fc.oneof(
   }),
 );
 
-test("a request comes back as it was", () => {
-  fc.assert(
+test("a request comes back as it was", async () => {
+  await fc.assert(
     fc.property(timestamp, id, request, (clock, rangeId, each) => {
       const envelope = { clock, rangeId, request: each };
       expect(decodeRequest(joined(encodeRequest(envelope)))).toEqual(envelope);
@@ -276,8 +276,8 @@ test("a request comes back as it was", () => {
   );
 });
 
-test("a response comes back as it was", () => {
-  fc.assert(
+test("a response comes back as it was", async () => {
+  await fc.assert(
     fc.property(timestamp, response, (clock, each) => {
       const envelope = { clock, response: each };
       expect(decodeResponse(joined(encodeResponse(envelope)))).toEqual(envelope);
@@ -322,8 +322,8 @@ test("a long value goes along as it is, and no room is made for a copy of it", (
   }
 });
 
-test("bytes that were cut or changed are refused or read as something else, never a crash", () => {
-  fc.assert(
+test("bytes that were cut or changed are refused or read as something else, never a crash", async () => {
+  await fc.assert(
     fc.property(timestamp, id, request, fc.nat(), fc.nat(), (clock, rangeId, each, at, xor) => {
       const encoded = Uint8Array.from(joined(encodeRequest({ clock, rangeId, request: each })));
       const place = at % encoded.length;

@@ -1,4 +1,4 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, test } from "vitest";
 import { compareBytes, hex } from "#base/bytes.ts";
 import { allSteps } from "#base/steps.ts";
@@ -8,9 +8,9 @@ import { EntrySorter } from "./entry-sorter.ts";
 
 const bytes = (maxLength: number) => fc.uint8Array({ maxLength, max: 3 });
 
-test("entries come in the order of their keys, as they were", () => {
+test("entries come in the order of their keys, as they were", async () => {
   const entry = fc.record({ key: bytes(12), value: bytes(4), isUnique: fc.boolean() });
-  fc.assert(
+  await fc.assert(
     fc.property(bytes(8), fc.array(entry, { maxLength: 60 }), (start, items) => {
       const entries = items.map((item) => ({ ...item, key: Buffer.concat([start, item.key]) }));
       const sorter = new EntrySorter();

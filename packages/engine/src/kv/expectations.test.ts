@@ -1,4 +1,4 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, test } from "vitest";
 import { keyAfter } from "#base/bytes.ts";
 import { zeroTimestamp } from "#base/hlc.ts";
@@ -31,8 +31,8 @@ function ask(
   return { answer, looks };
 }
 
-test("locked keys lie in a range just if each of them does", () => {
-  fc.assert(
+test("locked keys lie in a range just if each of them does", async () => {
+  await fc.assert(
     fc.property(bytes, fc.nat(4), fc.integer({ min: 54, max: 62 }), (keys, start, length) => {
       const spans = keys.map((each) => onlyKey(Uint8Array.of(each)));
       const holds = (span: Span): boolean => containsSpan(spanOf(start, length), span);
@@ -42,8 +42,8 @@ test("locked keys lie in a range just if each of them does", () => {
   );
 });
 
-test("a write meets locked keys just if it is to one of them", () => {
-  fc.assert(
+test("a write meets locked keys just if it is to one of them", async () => {
+  await fc.assert(
     fc.property(bytes, byte, (keys, written) => {
       const spans = keys.map((each) => onlyKey(Uint8Array.of(each)));
       const { answer } = ask(spans, "kept", (span) => !containsKey(span, Uint8Array.of(written)));

@@ -1,4 +1,4 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, test } from "vitest";
 import { InflightBudget, type WriteSize } from "./inflight-budget.ts";
 
@@ -39,7 +39,7 @@ const fits = ({ rows, bytes }: WriteSize): boolean =>
 
 test("within the limits but for one that is larger, first come first served, and nobody is forgotten", async () => {
   await fc.assert(
-    fc.asyncProperty(fc.array(step, { maxLength: 40 }), async (steps) => {
+    fc.property(fc.array(step, { maxLength: 40 }), async (steps) => {
       const budget = new InflightBudget(limits);
       const requests: Request[] = [];
       const settled = () => new Promise((resolve) => setImmediate(resolve));

@@ -1,11 +1,11 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, test } from "vitest";
 import { KeyedLimiter } from "./keyed-limiter.ts";
 
 test("each lane has so many under way, in order, and every task ends as it ended", async () => {
   const task = fc.record({ lane: fc.nat(2), turns: fc.nat(4), fails: fc.boolean() });
   await fc.assert(
-    fc.asyncProperty(
+    fc.property(
       fc.array(task, { maxLength: 20 }),
       fc.integer({ min: 1, max: 4 }),
       async (tasks, depth) => {

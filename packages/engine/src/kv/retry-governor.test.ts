@@ -1,4 +1,4 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, test } from "vitest";
 import { SqlError } from "#base/errors.ts";
 import { defaultKnobValues, type KnobValues } from "#base/knobs.ts";
@@ -104,7 +104,7 @@ test("tokens: never more than reserve, time and successes have brought", async (
     fc.record({ kind: fc.constant("wait" as const), ms: fc.nat(500) }),
   );
   await fc.assert(
-    fc.asyncProperty(fc.array(step, { maxLength: 100 }), async (steps) => {
+    fc.property(fc.array(step, { maxLength: 100 }), async (steps) => {
       const { clock } = simRuntime(1);
       const tokens = new RetryTokens(clock, { perSuccess: 0.25, perSecond: 4, reserve: 5 });
       let taken = 0;

@@ -1,4 +1,4 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, test } from "vitest";
 import { indexPrefix, tableSpan } from "#base/keys.ts";
 import { containsKey, spansOverlap } from "#base/spans.ts";
@@ -12,8 +12,8 @@ const toKeys = ({ start, end }: { readonly start: number; readonly end: number }
   end: Uint8Array.of(end),
 });
 
-test("it holds exactly what was added, and claims nothing when it has joined neighbours", () => {
-  fc.assert(
+test("it holds exactly what was added, and claims nothing when it has joined neighbours", async () => {
+  await fc.assert(
     fc.property(
       fc.array(span, { maxLength: 12 }),
       fc.array(span, { minLength: 1, maxLength: 3 }),

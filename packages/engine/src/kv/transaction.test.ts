@@ -1,4 +1,4 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, test } from "vitest";
 import { compareBytes } from "#base/bytes.ts";
 import type { Span } from "#base/ids.ts";
@@ -310,7 +310,7 @@ describe("a transaction", () => {
     const write = fc.tuple(name, fc.option(fc.constantFrom("x", "y"), { nil: undefined }));
     await onCluster(async (kv) => {
       await fc.assert(
-        fc.asyncProperty(
+        fc.property(
           fc.array(name, { maxLength: 8 }),
           fc.array(write, { maxLength: 8 }),
           fc.tuple(name, name),

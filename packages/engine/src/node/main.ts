@@ -22,7 +22,7 @@ import {
   type NodeConfig,
 } from "./config.ts";
 import { knobs } from "#base/knobs.ts";
-import type { Clock, Log } from "#runtime/ports.ts";
+import type { Log } from "#runtime/ports.ts";
 import { JoinTimeout } from "./enter-cluster.ts";
 import { startNode, type Node } from "./node.ts";
 import type { NodeWorld } from "./start-context.ts";
@@ -38,8 +38,6 @@ export interface Program {
   readonly threadProgram?: URL;
   writeOut(text: string): void;
   writeError(text: string): void;
-  /** Called once the node serves. Timers of its clock wake the process together. */
-  readonly onStarted?: ((clock: Clock) => void) | undefined;
   /** Called for each SIGTERM and SIGINT. */
   onSignal(handler: (signal: string) => void): void;
   /** Called for each SIGHUP. */
@@ -136,7 +134,6 @@ async function run(program: Program, config: NodeConfig): Promise<void> {
     throw error;
   }
   if (isStopping) await stop(node, program);
-  program.onStarted?.(runtime.clock);
 }
 
 /** A signal came while the node was starting. */

@@ -73,7 +73,9 @@ export function openOperatorParts(options: OperatorPartsOptions): OperatorParts 
     knobs: cluster.knobs,
     jobs: {
       list: async () => ((await options.sql()?.jobs.list()) ?? []).map(viewJob),
-      control: async (jobId, control) => void (await options.sql()?.jobs[control](jobId)),
+      control: async (jobId, control) => {
+        await options.sql()?.jobs[control](jobId);
+      },
     },
     rulesFor: (span) => rulesFor(cluster.settings, span),
   };

@@ -1,4 +1,4 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, test } from "vitest";
 import { sampledCount } from "#testing/sampled.ts";
 import { changeConfiguration } from "./configuration-change.ts";
@@ -62,8 +62,8 @@ function assertSound(configuration: Configuration): void {
   }
 }
 
-test("any walk of changes keeps the invariants and ends where plain sets end", () => {
-  fc.assert(
+test("any walk of changes keeps the invariants and ends where plain sets end", async () => {
+  await fc.assert(
     fc.property(fc.array(changes, { maxLength: 8 }), (walk) => {
       let configuration = configurationOf({ voters: [1, 2, 3] });
       for (const change of walk) {
@@ -103,8 +103,8 @@ test("any walk of changes keeps the invariants and ends where plain sets end", (
   );
 });
 
-test("a change survives encoding", () => {
-  fc.assert(
+test("a change survives encoding", async () => {
+  await fc.assert(
     fc.property(changes, (change) => {
       const decoded = decodeConfigurationChange(encodeConfigurationChange(change));
       expect({ ...decoded, context: [...decoded.context] }).toEqual({

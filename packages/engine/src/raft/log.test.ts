@@ -1,4 +1,4 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, test } from "vitest";
 import { configurationOf } from "#raft/configuration.ts";
 import { MemoryLogStorage } from "#testing/memory-log-storage.ts";
@@ -67,8 +67,8 @@ const actions = fc.array(
   { maxLength: 60 },
 );
 
-test("the log agrees with an array of terms, and never calls durable what is not", () => {
-  fc.assert(
+test("the log agrees with an array of terms, and never calls durable what is not", async () => {
+  await fc.assert(
     fc.property(actions, (walk) => {
       const storage = new MemoryLogStorage();
       const log = new RaftLog(storage, { commit: 0, applied: 0 });

@@ -1,4 +1,4 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, test } from "vitest";
 import { ByteReader, MalformedBytes } from "#base/byte-reader.ts";
 import { ByteWriter } from "#base/byte-writer.ts";
@@ -106,8 +106,8 @@ function comparable(message: Message): unknown {
   };
 }
 
-test("every message survives encoding", () => {
-  fc.assert(
+test("every message survives encoding", async () => {
+  await fc.assert(
     fc.property(messages, (message) => {
       const reader = new ByteReader(encode(message));
       const decoded = readMessage(reader);
@@ -118,8 +118,8 @@ test("every message survives encoding", () => {
   );
 });
 
-test("bytes that were cut or changed are refused or read as some message, never worse", () => {
-  fc.assert(
+test("bytes that were cut or changed are refused or read as some message, never worse", async () => {
+  await fc.assert(
     fc.property(messages, fc.nat(), fc.nat(255), (message, at, value) => {
       const bytes = encode(message);
       const cut = bytes.subarray(0, at % bytes.length);

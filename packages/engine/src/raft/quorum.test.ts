@@ -1,4 +1,4 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, test } from "vitest";
 import type { Configuration } from "./configuration.ts";
 import type { PeerId } from "./message.ts";
@@ -17,9 +17,9 @@ const configurations = fc
 const halves = ({ voters, votersOutgoing }: Configuration) =>
   votersOutgoing.length === 0 ? [voters] : [voters, votersOutgoing];
 
-test("an index has a quorum exactly when a majority of each half is at or above it", () => {
+test("an index has a quorum exactly when a majority of each half is at or above it", async () => {
   const matches = fc.array(fc.integer({ min: 0, max: 6 }), { minLength: 9, maxLength: 9 });
-  fc.assert(
+  await fc.assert(
     fc.property(configurations, matches, (configuration, match) => {
       const matchOf = (peer: PeerId) => match[peer] ?? 0;
       // The naive way: try every index, and count.
@@ -36,9 +36,9 @@ test("an index has a quorum exactly when a majority of each half is at or above 
   );
 });
 
-test("an election is won, lost or open as counting every possible rest says", () => {
+test("an election is won, lost or open as counting every possible rest says", async () => {
   const votes = fc.array(fc.option(fc.boolean()), { minLength: 9, maxLength: 9 });
-  fc.assert(
+  await fc.assert(
     fc.property(configurations, votes, (configuration, vote) => {
       const wins = (rest: boolean) =>
         halves(configuration).every(
@@ -51,9 +51,9 @@ test("an election is won, lost or open as counting every possible rest says", ()
   );
 });
 
-test("two quorums of one configuration, or of neighbours through a joint one, overlap", () => {
+test("two quorums of one configuration, or of neighbours through a joint one, overlap", async () => {
   const sets = fc.array(fc.boolean(), { minLength: 9, maxLength: 9 });
-  fc.assert(
+  await fc.assert(
     fc.property(configurations, sets, sets, (configuration, a, b) => {
       const isQuorum = (set: readonly boolean[]) =>
         hasQuorum(configuration, (peer) => set[peer] === true);

@@ -1,4 +1,4 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, test } from "vitest";
 import { MalformedBytes } from "#base/byte-reader.ts";
 import { decodeClosedFrame, encodeClosedFrame } from "./closed-timestamp-frames.ts";
@@ -14,8 +14,8 @@ const frame = fc.record({
   gone: fc.array(id),
 });
 
-test("frames survive their encoding", () => {
-  fc.assert(
+test("frames survive their encoding", async () => {
+  await fc.assert(
     fc.property(frame, (sent) => {
       expect(decodeClosedFrame(encodeClosedFrame(sent))).toEqual(sent);
     }),
@@ -23,8 +23,8 @@ test("frames survive their encoding", () => {
   expect(decodeClosedFrame(encodeClosedFrame({ kind: "lost" }))).toEqual({ kind: "lost" });
 });
 
-test("what is no frame is refused", () => {
-  fc.assert(
+test("what is no frame is refused", async () => {
+  await fc.assert(
     fc.property(fc.uint8Array({ maxLength: 40 }), (bytes) => {
       try {
         decodeClosedFrame(bytes);

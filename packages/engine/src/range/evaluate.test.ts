@@ -1,4 +1,4 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, test } from "vitest";
 import { keyAfter } from "#base/bytes.ts";
 import { SimClock } from "#runtime/sim/sim-clock.ts";
@@ -29,7 +29,7 @@ test("an insert of many rows meets what each of them would meet", async () => {
     written: fc.tuple(fc.nat(names.length - 1), fc.nat(names.length - 1)),
   });
   await fc.assert(
-    fc.asyncProperty(layout, async ({ rows, removed, locked, isFlushed, written }) => {
+    fc.property(layout, async ({ rows, removed, locked, isFlushed, written }) => {
       const clock = new SimClock();
       const disk = new SimDisk(clock.time, new SimRandom(1)).attach();
       const backend = new MemoryStore(clock, new MemoryTables());

@@ -180,8 +180,7 @@ export class GatheredCleanUp {
       latches.release(latch);
       return undefined;
     }
-    let end: Entry["end"] = () => {};
-    const failure: Entry["failure"] = new Promise((resolve) => (end = resolve));
+    const { promise: failure, resolve: end } = Promise.withResolvers<Awaited<Entry["failure"]>>();
     const cancelTimer = node.runtime.clock.after(gatherMs, () => this.#propose());
     this.#open = { term, latch, resolves: [], forgets: [], names: [], failure, end, cancelTimer };
     return this.#open;

@@ -1,4 +1,4 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, test } from "vitest";
 import { compareBytes, keyAfter } from "#base/bytes.ts";
 import type { Span } from "#base/ids.ts";
@@ -126,7 +126,7 @@ describe("latches", () => {
     expect(latches.findWriterOfKeys([key("d")], at(1))).toBeUndefined();
   });
 
-  test("agree with a naive twin on who must wait for whom", () => {
+  test("agree with a naive twin on who must wait for whom", async () => {
     const keys = fc.subarray([..."abcdef"], { minLength: 1 }).map((all) => all.join(""));
     const read = fc
       .tuple(fc.constantFrom(..."abcde"), fc.constantFrom(..."bcdef"))
@@ -134,8 +134,8 @@ describe("latches", () => {
       .map(([from, to]) => `${from}-${to}`);
     const writes = fc.oneof({ weight: 3, arbitrary: keys }, { weight: 1, arbitrary: read });
     const claims = fc.array(fc.tuple(writes, fc.array(read, { maxLength: 2 })), { maxLength: 8 });
-    fc.assert(
-      fc.property(claims, fc.infiniteStream(fc.nat()), (all, picks) => {
+    await fc.assert(
+      fc.property(claims, fc.iterator(fc.nat()), (all, picks) => {
         const latches = new Latches();
         const held: { latch: Latch; spans: Required<Omit<LatchSpans, "buildsOn" | "paged">> }[] =
           [];

@@ -14,12 +14,6 @@ export class LatchesStuck extends Error {
   override readonly name = "LatchesStuck";
 }
 
-interface Wait {
-  readonly promise: Promise<void>;
-  readonly resolve: () => void;
-  readonly reject: (error: LatchesStuck) => void;
-}
-
 /** The keys that a request latches; each part may be absent. */
 export interface LatchSpans {
   /** In key order, without repetition. */
@@ -57,8 +51,8 @@ export class Latch {
   #readWaiters: Latch[] = [];
   #blockerCount = 0;
   #isReleased = false;
-  #granted: Wait | undefined;
-  #released: Wait | undefined;
+  #granted: PromiseWithResolvers<void> | undefined;
+  #released: PromiseWithResolvers<void> | undefined;
 
   constructor({
     writeKeys = none,
@@ -95,13 +89,13 @@ export class Latch {
    */
   granted(): Promise<void> {
     assert(!this.isGranted, "a granted latch needs no wait");
-    this.#granted ??= newWait();
+    this.#granted ??= Promise.withResolvers();
     return this.#granted.promise;
   }
 
   /** Resolves when the latch is released; rejects with LatchesStuck. */
   released(): Promise<void> {
-    this.#released ??= newWait();
+    this.#released ??= Promise.withResolvers();
     return this.#released.promise;
   }
 
@@ -247,16 +241,6 @@ export class Latches {
     }
     return lowest;
   }
-}
-
-function newWait(): Wait {
-  let resolve: Wait["resolve"] = () => {};
-  let reject: Wait["reject"] = () => {};
-  const promise = new Promise<void>((onResolve, onReject) => {
-    resolve = onResolve;
-    reject = onReject;
-  });
-  return { promise, resolve, reject };
 }
 
 function isVisibleAt(latch: Latch, timestamp: Timestamp): boolean {

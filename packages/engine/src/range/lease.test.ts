@@ -1,4 +1,4 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, test } from "vitest";
 import { addMs, compareTimestamps, isBefore, maxTimestamp, zeroTimestamp } from "#base/hlc.ts";
 import { clockOffsetMsMax } from "./hlc-clock.ts";
@@ -32,10 +32,10 @@ describe("the expiration of a lease", () => {
     expect(expiration(voterSets, support)).toBe(expected);
   });
 
-  test("at that instant, and not before, a quorum can help another", () => {
+  test("at that instant, and not before, a quorum can help another", async () => {
     const voters = fc.uniqueArray(fc.integer({ min: 1, max: 7 }), { minLength: 1 });
     const support = fc.dictionary(fc.integer({ min: 1, max: 7 }).map(String), fc.nat(100));
-    fc.assert(
+    await fc.assert(
       fc.property(voters, support, (set, until) => {
         const end = expiration([set], until);
         const freeAt = (instant: number) =>

@@ -1,4 +1,4 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, test } from "vitest";
 import { wholeSpan } from "#base/keys.ts";
 import { allSteps } from "#base/steps.ts";
@@ -321,7 +321,7 @@ class NaiveLocks {
   }
 }
 
-test("grants what a naive twin grants, in the same order, and everybody in the end", () => {
+test("grants what a naive twin grants, in the same order, and everybody in the end", async () => {
   const id = fc.integer({ min: 1, max: 5 });
   const step = fc.oneof(
     {
@@ -330,7 +330,7 @@ test("grants what a naive twin grants, in the same order, and everybody in the e
     },
     { weight: 1, arbitrary: fc.tuple(id) },
   );
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(step, { maxLength: 40 }), (steps) => {
       const table = new LockTable();
       const twin = new NaiveLocks();
@@ -393,9 +393,9 @@ test("grants what a naive twin grants, in the same order, and everybody in the e
   );
 });
 
-test("names blockers that lead to the same holders as the whole queue does, and never back", () => {
+test("names blockers that lead to the same holders as the whole queue does, and never back", async () => {
   const requests = fc.array(fc.constantFrom(...allStrengths), { maxLength: 12 });
-  fc.assert(
+  await fc.assert(
     fc.property(requests, (wanted) => {
       const table = new LockTable();
       const places = wanted.map((strength, at) => place(at, "k", strength));

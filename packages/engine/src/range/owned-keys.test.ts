@@ -1,15 +1,15 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, test } from "vitest";
 import { keyOf, keyString } from "#base/bytes.ts";
 import { OwnedKeys } from "./owned-keys.ts";
 
-test("gives just the keys that came after a savepoint, in whatever order the requests came", () => {
+test("gives just the keys that came after a savepoint, in whatever order the requests came", async () => {
   const savepoints = fc.integer({ min: 1, max: 8 });
   const step = fc.oneof(
     fc.tuple(savepoints, fc.constantFrom("a", "b", "c", "d")),
     fc.tuple(savepoints),
   );
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(step, { maxLength: 60 }), (steps) => {
       const owned = new OwnedKeys();
       let twin: (readonly [number, string])[] = [];
@@ -27,10 +27,10 @@ test("gives just the keys that came after a savepoint, in whatever order the req
   );
 });
 
-test("of many keys, takes out just those in a span, while keys come and go", () => {
+test("of many keys, takes out just those in a span, while keys come and go", async () => {
   const key = fc.uint8Array({ minLength: 1, maxLength: 2 });
   const step = fc.tuple(fc.constantFrom("add", "remove", "ask"), key, fc.option(key));
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(step, { maxLength: 30 }), (steps) => {
       const owned = new OwnedKeys();
       for (let at = 0; at < 256; at++) owned.add(String.fromCharCode((at * 37) % 256), 0);

@@ -1,4 +1,4 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, test } from "vitest";
 import { compareBytes, equalBytes } from "#base/bytes.ts";
 import { tableIdOf } from "#base/keys.ts";
@@ -38,8 +38,8 @@ const anySpan = fc
     end: length === undefined ? undefined : keyOf(from + length),
   }));
 
-test("pages answer as the list of their writes does", () => {
-  fc.assert(
+test("pages answer as the list of their writes does", async () => {
+  await fc.assert(
     fc.property(anyWrites, anyNumber, anySpan, ({ list, paged }, number, span) => {
       const all = Array.from({ length: paged.length + 1 }, (_, at) => paged.at(at));
       expect(all).toEqual([...list, undefined]);
@@ -51,13 +51,13 @@ test("pages answer as the list of their writes does", () => {
   );
 });
 
-test("their samples are in order, and show their bounds, their tables and their times", () => {
+test("their samples are in order, and show their bounds, their tables and their times", async () => {
   const outline = (writes: ReturnType<PagedWrites["samples"]>) => ({
     bounds: [writes[0], writes.at(-1)],
     tables: new Set(writes.map(({ key }) => tableIdOf(key))),
     times: new Set(writes.map(({ since }) => since?.wallMs)),
   });
-  fc.assert(
+  await fc.assert(
     fc.property(anyWrites, ({ list, paged }) => {
       const samples = paged.samples();
       expect(outline(samples)).toEqual(outline(list));
@@ -67,7 +67,7 @@ test("their samples are in order, and show their bounds, their tables and their 
   );
 });
 
-test("a latch on pages is in the way of just those that one on their keys is", () => {
+test("a latch on pages is in the way of just those that one on their keys is", async () => {
   const anyClaim = fc.oneof(
     anyWrites.map(({ list, paged }) => [{ writeKeys: list.map(({ key }) => key) }, { paged }]),
     anySpan.map((span) => [{ writeSpans: [span] }]),
@@ -78,7 +78,7 @@ test("a latch on pages is in the way of just those that one on their keys is", (
     latches.acquire(earlier);
     return latches.acquire(later).isGranted;
   };
-  fc.assert(
+  await fc.assert(
     fc.property(anyClaim, anyClaim, (earlier: LatchSpans[], later: LatchSpans[]) => {
       const answers = earlier.flatMap((one) => later.map((other) => goTogether(one, other)));
       expect(new Set(answers).size).toBe(1);

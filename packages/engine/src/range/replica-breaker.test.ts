@@ -1,4 +1,4 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, test } from "vitest";
 import { ReplicaBreaker, stalledTicksMax } from "./replica-breaker.ts";
 
@@ -21,9 +21,9 @@ test("it opens when nothing comes of what waits, and closes when something does"
   expect(breaker.view(15_000)).toMatchObject(closed);
 });
 
-test("it is open exactly after so many ticks in a row without progress", () => {
+test("it is open exactly after so many ticks in a row without progress", async () => {
   const step = fc.record({ isWaiting: fc.boolean(), moves: fc.boolean(), ticks: fc.nat(150) });
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(step, { maxLength: 12 }), (steps) => {
       const breaker = new ReplicaBreaker();
       let appliedIndex = 0;

@@ -1,4 +1,4 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, test } from "vitest";
 import { assert } from "#base/assert.ts";
 import { addMs, compareTimestamps, isBefore, type Timestamp } from "#base/hlc.ts";
@@ -329,7 +329,7 @@ class World {
 test("a range answers as a list of facts would, and stands by its decisions", async () => {
   const answers = new Map<string, number>();
   await fc.assert(
-    fc.asyncProperty(fc.integer({ min: 0, max: 2 ** 31 }), async (seed) => {
+    fc.property(fc.integer({ min: 0, max: 2 ** 31 }), async (seed) => {
       const world = new World(await RangeTransactions.start(seed), new SimRandom(seed));
       for (let step = 0; step < 100; step++) await world.step();
       for (const [kind, count] of world.answers) {

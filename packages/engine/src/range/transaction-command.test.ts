@@ -1,4 +1,4 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, test } from "vitest";
 import { SimClock } from "#runtime/sim/sim-clock.ts";
 import { SimDisk } from "#runtime/sim/sim-disk.ts";
@@ -64,8 +64,8 @@ const command = fc.oneof(
   fc.record({ kind: fc.constant("forget" as const), ...place, transactionId: id }),
 );
 
-test("commands survive their encoding", () => {
-  fc.assert(
+test("commands survive their encoding", async () => {
+  await fc.assert(
     fc.property(command, (sent) => {
       expect(decodeCommand(writeTransactionCommand(sent))).toEqual(sent);
     }),
@@ -99,7 +99,7 @@ test("a resolve takes the transaction's intents on its keys, whatever lies betwe
     isSorted: fc.boolean(),
   });
   await fc.assert(
-    fc.asyncProperty(layout, async ({ laid, flushed, asked, isSorted }) => {
+    fc.property(layout, async ({ laid, flushed, asked, isSorted }) => {
       const clock = new SimClock();
       const disk = new SimDisk(clock.time, new SimRandom(1)).attach();
       const backend = new MemoryStore(clock, new MemoryTables());

@@ -1,4 +1,4 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, test } from "vitest";
 import { labelOfWriter, WriterLabels } from "./writer-labels.ts";
 
@@ -20,9 +20,9 @@ test("one statement that wrote is the transaction's own text", () => {
   expect(labelOfWriter("app: the last one", key(1))).toBe("app: the last one");
 });
 
-test("of several statements the one is named that wrote the key last", () => {
+test("of several statements the one is named that wrote the key last", async () => {
   const statement = fc.array(fc.integer({ min: 0, max: 40 }), { minLength: 1, maxLength: 5 });
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(statement, { minLength: 2, maxLength: 5 }), (statements) => {
       const text = textOf(statements);
       for (const number of new Set(statements.flat())) {

@@ -1,5 +1,5 @@
 import { ExchangeRequest } from "@holo-fusion/proto/peer";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, test } from "vitest";
 import { MalformedBytes } from "#base/byte-reader.ts";
 import { frameBytesMax } from "#runtime/frame-limit.ts";
@@ -22,8 +22,8 @@ function decodeAll(message: Uint8Array): readonly OutgoingFrame[] {
   return decoded;
 }
 
-test("frames survive the envelope, and the generated codec reads it as the message it is", () => {
-  fc.assert(
+test("frames survive the envelope, and the generated codec reads it as the message it is", async () => {
+  await fc.assert(
     fc.property(frames, (sent) => {
       const message = encodeFrames(sent);
       expect(decodeAll(message)).toEqual(sent);
@@ -35,8 +35,8 @@ test("frames survive the envelope, and the generated codec reads it as the messa
   );
 });
 
-test("bytes that are no envelope are refused, whatever they are", () => {
-  fc.assert(
+test("bytes that are no envelope are refused, whatever they are", async () => {
+  await fc.assert(
     fc.property(fc.uint8Array({ maxLength: 60 }), (bytes) => {
       try {
         decodeAll(bytes);

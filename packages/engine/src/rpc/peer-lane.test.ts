@@ -1,4 +1,4 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, test } from "vitest";
 import { joined, type Pieces } from "#base/pieces.ts";
 import { frameBytesMax } from "#runtime/frame-limit.ts";
@@ -149,7 +149,7 @@ test("short frames overtake the many rows of another channel, whatever the strea
   expect(rows.map(({ bytes }) => bytes[0])).toEqual(Array.from({ length: 50 }, (_, row) => row));
 });
 
-test("whatever is sent arrives once, in the order of its channel", () => {
+test("whatever is sent arrives once, in the order of its channel", async () => {
   const channels = ["raft", "call", "liveness"] as const;
   const frames = fc.array(
     fc.record({
@@ -176,5 +176,5 @@ test("whatever is sent arrives once, in the order of its channel", () => {
       expect(arrived.length).toBe(expected.length);
     }
   });
-  fc.assert(check, { seed: 7, numRuns: 30 });
+  await fc.assert(check, { seed: 7, numRuns: 30 });
 });

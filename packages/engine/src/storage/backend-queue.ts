@@ -25,7 +25,9 @@ export class BackendQueue {
 
   run(task: (backend: PackedStore) => Promise<void>): Promise<void> {
     const done = this.#work.then(() => task(this.#backend));
-    const count = (): void => void this.#taskCount--;
+    const count = (): void => {
+      this.#taskCount--;
+    };
     this.#taskCount++;
     this.#work = done.then(count, count);
     return done;

@@ -78,8 +78,8 @@ test.each([
   },
 );
 
-test("a grouped key gives back its key", () => {
-  fc.assert(
+test("a grouped key gives back its key", async () => {
+  await fc.assert(
     fc.property(fc.uint8Array({ maxLength: 40 }), (key) => {
       expect(Buffer.compare(ungroupKey(groupKey(key, 8)), key)).toBe(0);
     }),
@@ -100,7 +100,7 @@ test("what reads at the threshold can see stays, the rest goes", async () => {
     { maxLength: 30 },
   );
   await fc.assert(
-    fc.asyncProperty(
+    fc.property(
       writes,
       fc.nat(32),
       fc.integer({ min: 1, max: 5 }),

@@ -27,8 +27,8 @@ const intent: fc.Arbitrary<Intent> = fc.record({
   transaction,
 });
 
-test("intents are what they were, whatever was decoded before and is read after them", () => {
-  fc.assert(
+test("intents are what they were, whatever was decoded before and is read after them", async () => {
+  await fc.assert(
     fc.property(fc.array(intent, { minLength: 1, maxLength: 30 }), (intents) => {
       const decoder = new IntentDecoder();
       const encoder = new IntentEncoder();

@@ -101,7 +101,9 @@ export class LogRoom {
     return this.grow(bytes).then((hasRoom) => {
       if (hasRoom) return this.claim(bytes);
       this.#unmetCount++;
-      return () => void this.#unmetCount--;
+      return () => {
+        this.#unmetCount--;
+      };
     });
   }
 

@@ -179,7 +179,7 @@ interface Twin {
  */
 test("recovery gives back every acknowledged append, whatever the crash tore", async () => {
   await fc.assert(
-    fc.asyncProperty(fc.integer({ min: 0, max: 2 ** 31 }), async (seed) => {
+    fc.property(fc.integer({ min: 0, max: 2 ** 31 }), async (seed) => {
       const { clock, disk, open } = newWorld(seed);
       const random = new SimRandom(seed ^ 0x5a5a);
       const twins = new Map<number, { states: Twin[]; durable: number }>();

@@ -194,7 +194,7 @@ test("a snapshot replaces its part of a run that reaches beyond its span", async
 test("a crash at any moment of the installation leaves the old state or the new one", async () => {
   const outcomes = new Set<number>();
   await fc.assert(
-    fc.asyncProperty(fc.integer({ min: 0, max: 2 ** 31 }), async (seed) => {
+    fc.property(fc.integer({ min: 0, max: 2 ** 31 }), async (seed) => {
       const { clock, random, open } = newWorld(seed);
       const sender = await open(new MemoryTables());
       fill(sender, random, { rangeId: 1, prefix: "a", batches: 40 });

@@ -78,7 +78,7 @@ const writesOf = fc.array(
 
 test("two stores have the same sum exactly when reads can tell no difference", async () => {
   await fc.assert(
-    fc.asyncProperty(
+    fc.property(
       writesOf,
       fc.nat(20),
       fc.integer({ min: 1, max: 6 }),

@@ -375,7 +375,7 @@ test.each([undefined, 0, 1_500])(
   "reads agree with a naive store, across flushes, with %s bytes for intents",
   async (intentBytesMax) => {
     await fc.assert(
-      fc.asyncProperty(fc.integer({ min: 0, max: 2 ** 31 }), async (seed) => {
+      fc.property(fc.integer({ min: 0, max: 2 ** 31 }), async (seed) => {
         const clock = new SimClock();
         const random = new SimRandom(seed);
         const runtime = simRuntime(seed, { clock, random });
@@ -423,7 +423,7 @@ test("after a crash, replaying the log from the durable applied index gives back
   let flushes = 0;
   let partial = 0;
   await fc.assert(
-    fc.asyncProperty(fc.integer({ min: 0, max: 2 ** 31 }), async (seed) => {
+    fc.property(fc.integer({ min: 0, max: 2 ** 31 }), async (seed) => {
       const clock = new SimClock();
       const random = new SimRandom(seed);
       const runtime = simRuntime(seed, { clock, random });

@@ -28,8 +28,8 @@ const versions = fc.record({
 });
 const formats = fc.constantFrom(1 as const, 2 as const);
 
-test("a version comes back from either table in either format", () => {
-  fc.assert(
+test("a version comes back from either table in either format", async () => {
+  await fc.assert(
     fc.property(keys, versions, formats, (key, version, format) => {
       const newest = encodeNewest(key, version, format);
       const historic = encodeHistory(key, version, format);
@@ -61,8 +61,8 @@ test("a long value makes the same row in slices, of which none takes all of it",
   }
 });
 
-test("a row of format 1 gets the checksum that it would have been written with", () => {
-  fc.assert(
+test("a row of format 1 gets the checksum that it would have been written with", async () => {
+  await fc.assert(
     fc.property(keys, versions, (key, version) => {
       const newest = encodeNewest(key, version, 2);
       const historic = encodeHistory(key, version, 2);
@@ -76,8 +76,8 @@ test("a row of format 1 gets the checksum that it would have been written with",
   );
 });
 
-test("a changed bit anywhere in the row, its key or its timestamp is found", () => {
-  fc.assert(
+test("a changed bit anywhere in the row, its key or its timestamp is found", async () => {
+  await fc.assert(
     fc.property(keys, versions, fc.nat(), (key, version, place) => {
       const { timestamp } = version;
       const newest = encodeNewest(key, version, 2);
@@ -93,8 +93,8 @@ test("a changed bit anywhere in the row, its key or its timestamp is found", () 
   );
 });
 
-test("a row that was cut short is damaged", () => {
-  fc.assert(
+test("a row that was cut short is damaged", async () => {
+  await fc.assert(
     fc.property(keys, versions, fc.nat(), (key, version, length) => {
       const newest = encodeNewest(key, version, 2);
       expect(isNewestIntact(key, newest.subarray(0, length % newest.length))).toBe(false);

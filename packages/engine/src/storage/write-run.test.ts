@@ -33,8 +33,8 @@ const runOf = (writes: readonly KeyWrite[]) => WriteRun.read(encoded(writes), wr
 const writesOf = (run: WriteRun | undefined) =>
   Array.from({ length: run?.count ?? 0 }, (_, index) => run!.at(index));
 
-test("a run answers as the list of its writes does", () => {
-  fc.assert(
+test("a run answers as the list of its writes does", async () => {
+  await fc.assert(
     fc.property(sortedWrites, anyKey, (writes, key) => {
       const run = runOf(writes)!;
       expect(writesOf(run)).toEqual(writes);
@@ -45,8 +45,8 @@ test("a run answers as the list of its writes does", () => {
   );
 });
 
-test("a slice is a run, also when it is stored and read again", () => {
-  fc.assert(
+test("a slice is a run, also when it is stored and read again", async () => {
+  await fc.assert(
     fc.property(sortedWrites, fc.nat(), fc.nat(), (writes, a, b) => {
       const [from, to] = [a % writes.length, b % (writes.length + 1)];
       const slice = runOf(writes)!.slice(from, to);
@@ -57,9 +57,9 @@ test("a slice is a run, also when it is stored and read again", () => {
   );
 });
 
-test("two runs count the keys that they have alike, one by one", () => {
-  fc.assert(
-    fc.property(sortedWrites, fc.infiniteStream(fc.nat(9)), fc.nat(), (writes, dice, place) => {
+test("two runs count the keys that they have alike, one by one", async () => {
+  await fc.assert(
+    fc.property(sortedWrites, fc.iterator(fc.nat(9)), fc.nat(), (writes, dice, place) => {
       const [others, from] = [writes.filter(() => dice.next().value !== 0), place % writes.length];
       const at = Math.max(0, others.indexOf(writes[from]!));
       const same = writes.slice(from).findIndex((write, step) => write !== others[at + step]);
@@ -70,9 +70,9 @@ test("two runs count the keys that they have alike, one by one", () => {
   );
 });
 
-test("its parts keep their limits, and lose nothing", () => {
+test("its parts keep their limits, and lose nothing", async () => {
   const limit = (max: number) => fc.integer({ min: 1, max });
-  fc.assert(
+  await fc.assert(
     fc.property(sortedWrites, limit(10), limit(500), (writes, countMax, bytesMax) => {
       const parts = [...runOf(writes)!.parts(countMax, bytesMax)];
       expect(parts.flatMap(writesOf)).toEqual(writes);

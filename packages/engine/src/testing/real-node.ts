@@ -16,16 +16,12 @@ interface NodePorts {
 export class RealNode {
   readonly folder: string;
   readonly #ports: NodePorts;
-  readonly #exited: Promise<void>;
-  #finish: () => void = () => {};
+  readonly #exited = Promise.withResolvers<void>();
   #onSignal: (name: string) => void = () => {};
 
   private constructor(folder: string, ports: NodePorts) {
     this.folder = folder;
     this.#ports = ports;
-    this.#exited = new Promise((resolve) => {
-      this.#finish = resolve;
-    });
   }
 
   /** On a folder that is there already, or a new one. */
@@ -50,7 +46,7 @@ export class RealNode {
       onSignal: (handler) => (node.#onSignal = handler),
       onCrash: () => {},
       exit(): never {
-        node.#finish();
+        node.#exited.resolve();
         return undefined as never;
       },
     });
@@ -93,7 +89,7 @@ export class RealNode {
   /** For another start on the folder. */
   async shutDown(): Promise<void> {
     this.#onSignal("SIGTERM");
-    await this.#exited;
+    await this.#exited.promise;
   }
 
   async stop(): Promise<void> {

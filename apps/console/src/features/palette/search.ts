@@ -1,7 +1,6 @@
 import type { IconName } from "@holo-fusion/ui/icon";
 import type { ShapeKind } from "@holo-fusion/ui/shape";
 import type { ClusterAction } from "../../cluster/actions.ts";
-import { groupBy } from "../../cluster/group-by.ts";
 
 /** Something that the palette can find. */
 export interface PaletteEntry {
@@ -53,7 +52,7 @@ export function findEntries(entries: readonly PaletteEntry[], text: string): Fou
     }))
     .filter(({ fit }) => fit > 0)
     .toSorted((a, b) => b.fit - a.fit || harmOf(b.entry) - harmOf(a.entry));
-  return [...groupBy(found, ({ entry }) => entry.kind)].map(([kind, all]) => ({
+  return [...Map.groupBy(found, ({ entry }) => entry.kind)].map(([kind, all]) => ({
     kind,
     entries: all.slice(0, shownMax[kind]).map(({ entry }) => entry),
     isCut: all.length > shownMax[kind],

@@ -1,7 +1,6 @@
 import { figure } from "@holo-fusion/rollout/gate-words";
 import { measures, type MeasureName } from "@holo-fusion/rollout/measures";
 import type { TimeSeriesMark, TimeSeriesProps } from "@holo-fusion/ui/time-series";
-import { groupBy } from "../../cluster/group-by.ts";
 import type { EvidenceLine, GateEvidence } from "../../cluster/upgrade.ts";
 import { capitalise, formatClock } from "../../format/format.ts";
 
@@ -16,7 +15,7 @@ const heightPx = 168;
 
 /** One chart per measure, its lines over one time axis. Points of different lines need not be of one moment. */
 export function chartsOf(evidence: GateEvidence, zone: string): readonly EvidenceChart[] {
-  const byMeasure = groupBy(evidence.lines, ({ measure }) => measure);
+  const byMeasure = Map.groupBy(evidence.lines, ({ measure }) => measure);
   const marks = evidence.drainsAtMs.map((atMs): TimeSeriesMark => ({
     atMs,
     text: "drain",

@@ -118,7 +118,11 @@ function sync(path: string, secured: Secured): void {
   const found = lstatSync(path);
   if (found.isDirectory()) for (const name of readdirSync(path)) sync(join(path, name), secured);
   const isOther = !found.isDirectory() && !found.isFile();
-  if (isOther || secured.has(found.ctimeMs)) return;
+  if (!isOther && !secured.has(found.ctimeMs)) syncFile(path);
+}
+
+/** Brings a file to the disk, or the names in a folder. */
+export function syncFile(path: string): void {
   const file = openSync(path, "r");
   try {
     fsyncSync(file);

@@ -35,6 +35,7 @@ const startParams = [
  * seconds of processor time and 60 MB at each start, and gains nothing.
  */
 const compileOnce = "--liftoff-only";
+setFlagsFromString(compileOnce);
 
 /** What the machine lacks is no fault of the store. */
 const circumstances =
@@ -48,27 +49,41 @@ export async function openEmbeddedStore(
   dataFolder: string,
   log: (line: string) => void,
 ): Promise<PGlite> {
-  setFlagsFromString(compileOnce);
   const folder = join(dataFolder, "store");
-  if (!existsSync(folder) || readdirSync(folder).length === 0) await make(folder);
+  if (!existsSync(folder) || readdirSync(folder).length === 0) await makeStore(folder);
   try {
-    return await open(folder, log);
+    return await openFolder(folder, log);
   } catch (error) {
     if (!(error instanceof UnreadableStore)) throw error;
-    const aside = `${folder}-unreadable-${new Date().toISOString().replaceAll(":", "-")}`;
+    const aside = nameAside(folder, "unreadable");
     renameSync(folder, aside);
     log(
       `The console's store does not open: ${error.message}. ` +
         `It is kept as ${aside}, with its audit log, and a new one begins`,
     );
-    await make(folder);
-    return await open(folder, log);
+    await makeStore(folder);
+    return await openFolder(folder, log);
   }
 }
 
-class UnreadableStore extends Error {}
+/** A name for a store that is kept but no longer used. It says why, and since when. */
+export const nameAside = (folder: string, why: string): string =>
+  `${folder}-${why}-${new Date().toISOString().replaceAll(":", "-")}`;
 
-async function open(folder: string, log: (line: string) => void): Promise<PGlite> {
+export class UnreadableStore extends Error {}
+
+/** Why PostgreSQL ends, if a line of its log says so. */
+export const reasonIn = (line: string): string | undefined =>
+  /(?:PANIC|FATAL): +(.*)/.exec(line)?.[1];
+
+/** Whether the machine or the store is at fault, by the reason that PostgreSQL gives. */
+export function failureOf(reason: string): Error {
+  return circumstances.test(reason)
+    ? new Error(`The console's store does not open: ${reason}`)
+    : new UnreadableStore(reason);
+}
+
+export async function openFolder(folder: string, log: (line: string) => void): Promise<PGlite> {
   // Without this file PGlite would write a new store over what there is.
   if (!existsSync(join(folder, "PG_VERSION"))) throw new UnreadableStore("PG_VERSION is missing");
   // An earlier version, or who restored a copy, may have left it to the system when it reaches the disk.
@@ -76,7 +91,7 @@ async function open(folder: string, log: (line: string) => void): Promise<PGlite
   let reason: string | undefined;
   let isOpen = false;
   const listen = (text: string) => {
-    reason ??= /(?:PANIC|FATAL): +(.*)/.exec(text)?.[1];
+    reason ??= reasonIn(text);
     if (isOpen && reason !== undefined) log(`The console's store has ended: ${text.trim()}`);
     return true;
   };
@@ -91,9 +106,7 @@ async function open(folder: string, log: (line: string) => void): Promise<PGlite
     files.opened();
     return store;
   } catch (error) {
-    if (reason === undefined) throw error;
-    if (circumstances.test(reason)) throw new Error(`The console's store does not open: ${reason}`);
-    throw new UnreadableStore(reason);
+    throw reason === undefined ? error : failureOf(reason);
   }
 }
 
@@ -101,7 +114,7 @@ async function open(folder: string, log: (line: string) => void): Promise<PGlite
  * In a process of its own, since to make a store takes half a gigabyte that this one would not give back. It gets
  * its name when it is whole.
  */
-async function make(folder: string): Promise<void> {
+export async function makeStore(folder: string): Promise<void> {
   const unfinished = `${folder}-unfinished`;
   rmSync(unfinished, { recursive: true, force: true });
   const program = `

@@ -13,6 +13,7 @@ import { AccountsCopy } from "./accounts-copy.ts";
 import { openEmbeddedStore, tidy } from "./embedded-store.ts";
 import { lockFolder } from "./folder-lock.ts";
 import * as schema from "./schema.ts";
+import { convertOldStore } from "./store-conversion.ts";
 
 const connectTimeoutMs = 5_000;
 const queryTimeoutMs = 15_000;
@@ -53,6 +54,7 @@ async function openEmbedded(dataFolder: string, migrationsFolder: string): Promi
   mkdirSync(dataFolder, { recursive: true, mode: 0o700 });
   const release = lockFolder(dataFolder);
   try {
+    await convertOldStore(dataFolder, migrationsFolder, logLine);
     const client = await openEmbeddedStore(dataFolder, logLine);
     const database = drizzlePglite(client, { schema });
     await migratePglite(database, { migrationsFolder });

@@ -243,7 +243,7 @@ test.each([
   const take = vi.fn();
   const part = new Request("http://console/api/releases/1?at=0", {
     method: "POST",
-    headers: { host: "console", ...headers } as Record<string, string>,
+    headers: { host: "console", ...headers },
     body: new Uint8Array(1),
   });
   const answer = await receivePart(part, "1", {

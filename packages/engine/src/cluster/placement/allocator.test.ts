@@ -1,4 +1,4 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, test } from "vitest";
 import type { NodeId } from "#base/ids.ts";
 import type { RangeDescriptor, ReplicaRole } from "#range/range-descriptor.ts";
@@ -241,8 +241,8 @@ const worlds = fc
   });
 
 describe("all ranges together", () => {
-  test("come to rest, never the worse for a move, and never move back", () => {
-    fc.assert(
+  test("come to rest, never the worse for a move, and never move back", async () => {
+    await fc.assert(
       fc.property(worlds, (world) => {
         let moves = 0;
         for (let isMoving = true; isMoving;) {
@@ -271,8 +271,8 @@ describe("all ranges together", () => {
     );
   });
 
-  test("stand in as many zones as there are, where nothing is in the way", () => {
-    fc.assert(
+  test("stand in as many zones as there are, where nothing is in the way", async () => {
+    await fc.assert(
       fc.property(worlds, (world) => {
         for (const [nodeId, store] of world.nodes) {
           world.nodes.set(nodeId, { ...store, ...healthy });
@@ -301,8 +301,8 @@ describe("all ranges together", () => {
     );
   });
 
-  test("are spread evenly when nodes join, though several leaseholders act on the same figures", () => {
-    fc.assert(
+  test("are spread evenly when nodes join, though several leaseholders act on the same figures", async () => {
+    await fc.assert(
       fc.property(fc.integer({ min: 1, max: 1_000_000 }), (seed) => {
         const world = new World({
           nodes: stores("1 2 3 4 5"),

@@ -1,4 +1,4 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, test } from "vitest";
 import {
   admissionClasses,
@@ -95,8 +95,8 @@ const step = fc.oneof(
   { weight: 1, arbitrary: fc.record({ kind: fc.constant("switch"), of: someClass, at: few }) },
 );
 
-test("lets in whom two plain lists would let in, whatever happens in whatever order", () => {
-  fc.assert(
+test("lets in whom two plain lists would let in, whatever happens in whatever order", async () => {
+  await fc.assert(
     fc.property(fc.array(step, { maxLength: 200 }), few, (steps, queueMax) => {
       const knobs = knobsOf({ inflightStatementsMax: 3, admissionQueueMax: queueMax });
       const queues = new AdmissionQueues(knobs);

@@ -1,4 +1,4 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, test } from "vitest";
 import { pressureLimits, SlotControl, slotsMin, type NodePressure } from "./slot-control.ts";
 
@@ -30,14 +30,14 @@ test.each([
   },
 );
 
-test("never leaves fewer than keep one thread busy, and adds none that nobody wants", () => {
+test("never leaves fewer than keep one thread busy, and adds none that nobody wants", async () => {
   const pressure = fc.record({
     loopDelayMs: fc.nat({ max: 200 }),
     unflushedBytes: fc.constant(0),
     syncAgeMs: fc.nat({ max: 2_000 }),
     memoryFraction: fc.double({ min: 0, max: 1, noNaN: true }),
   });
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(fc.tuple(pressure, fc.nat({ max: 300 }), fc.boolean())), (moments) => {
       const control = new SlotControl();
       for (const [at, [felt, running, isWanted]] of moments.entries()) {

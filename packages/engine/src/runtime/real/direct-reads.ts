@@ -2,7 +2,7 @@ import * as net from "node:net";
 
 /** What Node.js has under a socket. It is in no documentation, so its absence is provided for. */
 interface WithHandle {
-  _handle?: object | null;
+  _handle?: net.SocketConstructorOpts["handle"] | null;
 }
 
 /** One is enough: what is read is copied before anything else is. */

@@ -76,6 +76,6 @@ export function serveJobs(jobs: readonly ThreadJob<unknown, unknown>[]): void {
     const lists = job.longListsOf?.(request) ?? [];
     for (const { list, items } of early.splice(0)) lists[list]?.push(...items);
     const answer = job.run(request);
-    port.postMessage(answer, job.buffersOf?.(answer) ?? []);
+    port.postMessage(answer, [...(job.buffersOf?.(answer) ?? [])]);
   });
 }

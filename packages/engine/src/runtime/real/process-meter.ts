@@ -1,4 +1,4 @@
-import { monitorEventLoopDelay, type IntervalHistogram } from "node:perf_hooks";
+import { monitorEventLoopDelay, type Histogram } from "node:perf_hooks";
 import { V8Heap } from "./v8-heap.ts";
 
 /** What the operating system and the event loop report about this process. */
@@ -21,7 +21,7 @@ const idleCpuFraction = 0.05;
 export class ProcessMeter {
   readonly startedAtMs = Date.now() - process.uptime() * 1_000;
   readonly heap = new V8Heap();
-  #histogram: IntervalHistogram = monitorEventLoopDelay({ resolution: resolutionMs });
+  readonly #histogram = monitorEventLoopDelay({ resolution: resolutionMs });
   #previousP99Ms = 0;
   #windowStartedAtMs = performance.now();
   #reading: ProcessReading;
@@ -72,10 +72,7 @@ export class ProcessMeter {
  * The delay that one turn in a hundred exceeds. Turns that were not sampled count as not late. So a single
  * stall is one late turn, even if the process was idle before.
  */
-export function lateBeyond(
-  seen: Pick<IntervalHistogram, "count" | "percentile">,
-  turns: number,
-): number {
+export function lateBeyond(seen: Pick<Histogram, "count" | "percentile">, turns: number): number {
   const lateTurns = Math.max(turns, seen.count) / 100;
   return lateTurns >= seen.count ? 0 : seen.percentile(100 * (1 - lateTurns / seen.count));
 }

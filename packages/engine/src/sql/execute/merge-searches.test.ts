@@ -1,4 +1,4 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, test } from "vitest";
 import { compareBytes } from "#base/bytes.ts";
 import type { Span } from "#base/ids.ts";
@@ -9,7 +9,7 @@ test("entries come in the order of their columns, whatever their buckets and chu
   const row = fc.record({ bucket: fc.nat(4), column: fc.nat(250) });
   const rows = fc.uniqueArray(row, { selector: ({ column }) => column, maxLength: 120 });
   await fc.assert(
-    fc.asyncProperty(
+    fc.property(
       rows,
       fc.integer({ min: 1, max: 9 }),
       fc.boolean(),

@@ -1,4 +1,4 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, test } from "vitest";
 import { compareBytes } from "#base/bytes.ts";
 import type { ColumnDescriptor, IndexDescriptor, TableDescriptor } from "#catalog/descriptor.ts";
@@ -115,19 +115,25 @@ function decoded(datum: Datum): Datum {
   return datum instanceof Jsonb ? new Jsonb(datum.value) : datum;
 }
 
+/** A value of each type that is not null, by its place in `typeOids`. */
+const [samples = []] = await fc.sample(
+  fc.tuple(...typeOids.map((typeOid) => generators.get(typeOid) ?? fc.constant(null))),
+  { numRuns: 1, seed: 1 },
+);
+
 describe("rows", () => {
   const columns = typeOids.map((typeOid, at) => column(at + 1, typeOid));
   const rows = fc.tuple(...typeOids.map(valueOf));
 
-  test("come back as they went in, whatever the columns of the key", () => {
+  test("come back as they went in, whatever the columns of the key", async () => {
     const keyable = columns.filter((one) => !withoutKey.has(one.type.oid));
     const keys = fc.subarray(keyable, { minLength: 1 });
     const layouts = fc.constantFrom(undefined, 1, 32, 65_535);
-    fc.assert(
+    await fc.assert(
       fc.property(rows, keys, layouts, (row, key, hashBuckets) => {
         const filled = row.map((datum, slot) =>
           datum === null && key.some((one) => one.id === columns[slot]?.id)
-            ? sample(columns[slot]?.type.oid ?? 0)
+            ? (samples[slot] ?? null)
             : datum,
         );
         const codec = new TableCodec(
@@ -144,12 +150,12 @@ describe("rows", () => {
     );
   });
 
-  test("give any columns in any order", () => {
+  test("give any columns in any order", async () => {
     const codec = new TableCodec(table(columns, [3, 7]));
     const some = fc.shuffledSubarray(columns, { minLength: 1 });
-    fc.assert(
+    await fc.assert(
       fc.property(rows, some, (row, wanted) => {
-        const filled = row.map((datum, slot) => datum ?? sample(columns[slot]?.type.oid ?? 0));
+        const filled = row.map((datum, slot) => datum ?? samples[slot] ?? null);
         const decoder = codec.decoder(wanted.map((one) => one.id));
         expect(decoder.decode(codec.primaryKey(filled), codec.value(filled)).map(decoded)).toEqual(
           wanted.map((one) => filled[one.id - 1]),
@@ -158,12 +164,6 @@ describe("rows", () => {
     );
   });
 });
-
-function sample(typeOid: number): Datum {
-  return (
-    fc.sample(generators.get(typeOid) ?? fc.constant(null), { numRuns: 1, seed: 1 })[0] ?? null
-  );
-}
 
 describe("a changed table", () => {
   const before = table([column(1, oids.int4), column(2, oids.text), column(3, oids.numeric)], [1]);
@@ -225,13 +225,13 @@ describe("index entries", () => {
     expect(primaryKey).toHaveLength(codec.primaryKey(row).length + 2);
   });
 
-  test("sort as their values do", () => {
+  test("sort as their values do", async () => {
     const compare = comparatorFor(oids.int8);
     const codecOf = (n: bigint): Uint8Array => {
       const row = [0, null, n];
       return codec.indexEntry(codec.indexCodec(3), row, codec.primaryKey(row)).key;
     };
-    fc.assert(
+    await fc.assert(
       fc.property(int8, int8, (a, b) => {
         expect(Math.sign(compareBytes(codecOf(a), codecOf(b)))).toBe(Math.sign(compare(a, b)));
       }),

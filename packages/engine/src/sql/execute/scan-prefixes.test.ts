@@ -1,4 +1,4 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, test } from "vitest";
 import { compareBytes, keyAfter, keyString } from "#base/bytes.ts";
 import type { Span } from "#base/ids.ts";
@@ -41,7 +41,7 @@ test.each([true, false])(
       maxLength: 60,
     });
     await fc.assert(
-      fc.asyncProperty(
+      fc.property(
         stored,
         wanted,
         fc.integer({ min: 1, max: 40 }),

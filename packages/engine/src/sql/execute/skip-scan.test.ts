@@ -1,4 +1,4 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, test } from "vitest";
 import { compareBytes } from "#base/bytes.ts";
 import { scanOfKeys } from "#testing/scan-of-keys.ts";
@@ -51,33 +51,28 @@ test("each group gives its first keys within the bounds that pass the filter, in
     divisor: fc.constantFrom(1, 2, 30),
   });
   await fc.assert(
-    fc.asyncProperty(
-      stored,
-      wanted,
-      fc.integer({ min: 1, max: 40 }),
-      async (pairs, one, chunkRows) => {
-        const { reverse, count, low, high, divisor } = one;
-        const keys = pairs.map((pair) => Uint8Array.from(pair)).sort(compareBytes);
-        const passes = ([, place = 0]: Uint8Array) => place % divisor === 0;
-        const within = {
-          start: Uint8Array.of(low),
-          end: high === undefined ? high : Uint8Array.of(high),
-        };
-        const found = await given(keys, chunkRows, {
-          reverse,
-          count,
-          within,
-          passes: divisor === 1 ? undefined : passes,
-        });
-        const passing = (reverse ? keys.toReversed() : keys).filter(
-          (key) => passes(key) && (key[1] ?? 0) >= low && (key[1] ?? 0) < (high ?? 256),
-        );
-        const heads = (all: readonly Uint8Array[]) =>
-          all.filter((key, at) => at < count || all[at - count]?.[0] !== key[0]);
-        expect(heads(found.keys)).toEqual(heads(passing));
-        expect(found.keys).toEqual(passing.filter((key) => found.keys.includes(key)));
-      },
-    ),
+    fc.property(stored, wanted, fc.integer({ min: 1, max: 40 }), async (pairs, one, chunkRows) => {
+      const { reverse, count, low, high, divisor } = one;
+      const keys = pairs.map((pair) => Uint8Array.from(pair)).sort(compareBytes);
+      const passes = ([, place = 0]: Uint8Array) => place % divisor === 0;
+      const within = {
+        start: Uint8Array.of(low),
+        end: high === undefined ? high : Uint8Array.of(high),
+      };
+      const found = await given(keys, chunkRows, {
+        reverse,
+        count,
+        within,
+        passes: divisor === 1 ? undefined : passes,
+      });
+      const passing = (reverse ? keys.toReversed() : keys).filter(
+        (key) => passes(key) && (key[1] ?? 0) >= low && (key[1] ?? 0) < (high ?? 256),
+      );
+      const heads = (all: readonly Uint8Array[]) =>
+        all.filter((key, at) => at < count || all[at - count]?.[0] !== key[0]);
+      expect(heads(found.keys)).toEqual(heads(passing));
+      expect(found.keys).toEqual(passing.filter((key) => found.keys.includes(key)));
+    }),
     { numRuns: 400 },
   );
 });

@@ -1,4 +1,4 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, test } from "vitest";
 import { PostgresComparison } from "#testing/postgres-comparison.ts";
 import { oracleUrl } from "#testing/postgres-oracle.ts";
@@ -209,7 +209,7 @@ async function queriesForFirstRows(layout: keyof typeof layouts): Promise<string
   for (const statement of tables(layout)) await runText(session, statement);
   const found: string[] = [];
   const options = { seed: layout.length, numRuns: sampledCount(2_100) };
-  for (const text of new Set(fc.sample(query, options))) {
+  for (const text of new Set(await fc.sample(query, options))) {
     const { results } = await runText(session, `EXPLAIN ${text}`);
     if (/Merged Over|Skipping By/.test(results[0]?.rows.join() ?? "")) found.push(text);
   }

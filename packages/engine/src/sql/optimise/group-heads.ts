@@ -173,17 +173,15 @@ function cheapestHeads(
   wanted: WantedHeads,
   estimator: RowEstimator,
 ): ScanPlan | undefined {
-  return (
-    indexMatches(scan)
-      .flatMap((match) => withGroupHeads(useIndex(scan, match), wanted, estimator) ?? [])
-      // Without groups, an index that has the order itself is for `presort` to weigh.
-      .filter(
-        ({ skipping, constraint }) =>
-          wanted.on.length > 0 || (skipping?.width ?? 0) > searchedWidth(constraint),
-      )
-      .map((plan) => ({ plan, cost: readCost(plan, estimator)?.cost ?? Infinity }))
-      .toSorted((left, right) => left.cost - right.cost)[0]?.plan
-  );
+  return indexMatches(scan)
+    .flatMap((match) => withGroupHeads(useIndex(scan, match), wanted, estimator) ?? [])
+    // Without groups, an index that has the order itself is for `presort` to weigh.
+    .filter(
+      ({ skipping, constraint }) =>
+        wanted.on.length > 0 || (skipping?.width ?? 0) > searchedWidth(constraint),
+    )
+    .map((plan) => ({ plan, cost: readCost(plan, estimator)?.cost ?? Infinity }))
+    .toSorted((left, right) => left.cost - right.cost)[0]?.plan;
 }
 
 /**

@@ -1,9 +1,9 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, test } from "vitest";
 import { allSteps } from "#base/steps.ts";
 import { cutJson, joinJson } from "./json-pieces.ts";
 
-test("pieces of any length give the value of the whole, with its fields in order", () => {
+test("pieces of any length give the value of the whole, with its fields in order", async () => {
   const text = fc.constantFrom("", "a", '\\"', '{"$value":0}', "],[", "😀\\");
   const { value } = fc.letrec((tie) => ({
     value: fc.oneof(
@@ -13,7 +13,7 @@ test("pieces of any length give the value of the whole, with its fields in order
       fc.dictionary(text, tie("value")),
     ),
   }));
-  fc.assert(
+  await fc.assert(
     fc.property(value, fc.integer({ min: 1, max: 60 }), (whole, lengthMin) => {
       const json = JSON.stringify(whole);
       expect(JSON.stringify(allSteps(joinJson(cutJson(json, lengthMin))))).toBe(json);

@@ -1,4 +1,4 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { beforeAll, expect, test } from "vitest";
 import { allSteps } from "#base/steps.ts";
 import { parseTree, scanTokens } from "./grammar.ts";
@@ -18,9 +18,9 @@ const tokensOf = (text: string) =>
       token.text.endsWith("'") ? parseTree(`SELECT ${token.text}`).tree : token.text,
     );
 
-test("PostgreSQL's scanner finds the same tokens in a text without its long gaps", () => {
+test("PostgreSQL's scanner finds the same tokens in a text without its long gaps", async () => {
   let shortened = 0;
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(fc.constantFrom(...pieces), { maxLength: 14, size: "max" }), (parts) => {
       const whole = parts.join("");
       // It does not let a string go on behind a comment: see continued-strings.ts. No statement has a string right behind another constant.

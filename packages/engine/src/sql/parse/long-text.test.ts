@@ -1,4 +1,4 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { beforeAll, expect, test } from "vitest";
 import { isSqlError } from "#base/errors.ts";
 import { allSteps } from "#base/steps.ts";
@@ -187,7 +187,7 @@ const gapPart = fc
   )
   .map(([part, times]) => part.repeat(times));
 
-test("long gaps change no tree, no place and no error", () => {
+test("long gaps change no tree, no place and no error", async () => {
   const inLiteral = `-- /* ${" ".repeat(300)}`;
   const lexemes = ["SELECT", `'${inLiteral}'`, "'é'", ",", `$a$${inLiteral}$a$`, `"${inLiteral}"`];
   lexemes.push(",", "1", "+", "-", "a", "FROM", "t");
@@ -195,7 +195,7 @@ test("long gaps change no tree, no place and no error", () => {
   const gaps = fc.array(gap, { minLength: lexemes.length, maxLength: lexemes.length });
   const end = fc.constantFrom("", "", "-- the end", `/* /* */${"x".repeat(200)}`, "u v");
   let errors = 0;
-  fc.assert(
+  await fc.assert(
     fc.property(gaps, end, fc.nat(200), (before, last, lead) => {
       // The grammar by itself does not let a string go on behind a comment.
       before[2] = before[2]?.replaceAll("-- é'😀 /*", "") ?? "";

@@ -1,4 +1,4 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { loadModule, scanSync } from "libpg-query";
 import { beforeAll, expect, test } from "vitest";
 import { allSteps } from "#base/steps.ts";
@@ -44,9 +44,9 @@ const pieces = [
   ],
 ];
 
-test("agrees with PostgreSQL's scanner on what is data", () => {
+test("agrees with PostgreSQL's scanner on what is data", async () => {
   let seen = 0;
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(fc.constantFrom(...pieces), { maxLength: 12 }), (chosen) => {
       const text = chosen.join("");
       const expected = holdsWordsOutsideOfData(text);

@@ -1,4 +1,4 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { beforeAll, expect, test, vi } from "vitest";
 import { allSteps } from "#base/steps.ts";
 import { sampledCount } from "#testing/sampled.ts";
@@ -15,8 +15,8 @@ interface Choices {
   pick<Item>(items: readonly Item[]): Item;
 }
 
-function choices(seed: number): Choices {
-  const numbers = fc.sample(fc.noBias(fc.nat()), { seed, numRuns: 50_021 });
+async function choices(seed: number): Promise<Choices> {
+  const numbers = await fc.sample(fc.noBias(fc.nat()), { seed, numRuns: 50_021 });
   let taken = 0;
   const integer = (bound: number): number => (numbers[taken++ % numbers.length] ?? 0) % bound;
   return { integer, pick: <Item>(items: readonly Item[]) => items[integer(items.length)] as Item };
@@ -78,8 +78,8 @@ function statement(random: Choices): string {
   return `SELECT ${some()} FROM t JOIN v ON ${some()} WHERE ${some()} ORDER BY 1; DELETE FROM t WHERE ${some()}`;
 }
 
-test("gives the tree that the grammar makes of the whole text, with all places", () => {
-  const random = choices(1);
+test("gives the tree that the grammar makes of the whole text, with all places", async () => {
+  const random = await choices(1);
   const links = new Set<string>();
   for (let round = 0; round < sampledCount(200); round++) {
     const text = statement(random);
@@ -102,8 +102,8 @@ test("gives the tree that the grammar makes of the whole text, with all places",
   ]);
 });
 
-test("gives the grammar's error, at its place", () => {
-  const random = choices(2);
+test("gives the grammar's error, at its place", async () => {
+  const random = await choices(2);
   const strays = [
     "",
     " AND ",

@@ -1,4 +1,4 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, test, vi } from "vitest";
 import { defaultKnobValues, type KnobValues } from "#base/knobs.ts";
 import { SqlError } from "#base/errors.ts";
@@ -86,7 +86,7 @@ async function run(session: Session, one: Step): Promise<string> {
 test("tables are the same with the switch on and off, whatever is inserted and refused", async () => {
   let streamed = 0;
   await fc.assert(
-    fc.asyncProperty(fc.array(step, { minLength: 3, maxLength: 12 }), async (steps) => {
+    fc.property(fc.array(step, { minLength: 3, maxLength: 12 }), async (steps) => {
       const open = async (bulkIngestEnabled: boolean) => {
         const runtime = simRuntime(1);
         const knobs = { ...smallChunks, bulkIngestEnabled };

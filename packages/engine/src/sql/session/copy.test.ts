@@ -1,4 +1,4 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, test } from "vitest";
 import { sqlStates, isSqlError } from "#base/errors.ts";
 import { simRuntime } from "#runtime/sim/sim-runtime.ts";
@@ -42,7 +42,7 @@ test.each([
   ["csv", csv],
   ["csv with an escape", { ...csv, escape: "\\", nullText: "N" }],
   ["csv whose escape is its delimiter", { ...csv, escape: "," }],
-])("plain lines of %s are read as all others are, errors included", (_name, format) => {
+])("plain lines of %s are read as all others are, errors included", async (_name, format) => {
   let plainCount = 0;
   const read = (pieces: readonly string[], plain: PlainLines | undefined): unknown[] => {
     const reader = new CopyReader(format);
@@ -79,7 +79,7 @@ test.each([
     const unit = fc.oneof({ arbitrary: common, weight: 9 }, { arbitrary: rare, weight: 1 });
     return fc.array(fc.string({ unit, maxLength: 30, size: "max" }), { maxLength: 3 });
   });
-  fc.assert(
+  await fc.assert(
     fc.property(inputs, (pieces) => {
       expect(read(pieces, PlainLines.of(format))).toEqual(read(pieces, undefined));
     }),
@@ -96,7 +96,7 @@ test.each([
     "csv with its own quotes",
     { ...csv, delimiter: ";", quote: "'", escape: "\\", nullText: "null" },
   ],
-])("what is written as %s is read back, however it is cut", (_name, format) => {
+])("what is written as %s is read back, however it is cut", async (_name, format) => {
   const field = fc.option(
     fc.string({
       unit: fc.constantFrom(
@@ -119,7 +119,7 @@ test.each([
     }),
   );
   const rows = fc.array(fc.array(field, { minLength: 2, maxLength: 2 }));
-  fc.assert(
+  await fc.assert(
     fc.property(rows, fc.integer({ min: 1, max: 7 }), (given, size) => {
       const bytes = Buffer.from(given.map((row) => copyLineWriter(format)(row)).join(""));
       const pieces: Uint8Array[] = [];

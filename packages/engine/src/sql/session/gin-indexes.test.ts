@@ -1,4 +1,4 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, test } from "vitest";
 import { indexSpan } from "#base/keys.ts";
 import { CatalogStore } from "#catalog/store.ts";
@@ -98,7 +98,7 @@ const indexes = [
 test("queries find the same rows with and without a GIN index", { timeout: 120_000 }, async () => {
   let found = 0;
   await fc.assert(
-    fc.asyncProperty(
+    fc.property(
       fc.constantFrom(...indexes),
       fc.array(change, { minLength: 6, maxLength: 30 }),
       fc.array(fc.tuple(condition, condition), { minLength: 12, maxLength: 12 }),

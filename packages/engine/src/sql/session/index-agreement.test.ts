@@ -1,4 +1,4 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, test } from "vitest";
 import { assert } from "#base/assert.ts";
 import { KeyReader } from "#base/key-encoding.ts";
@@ -145,7 +145,7 @@ async function readIndexes(kv: MemoryKv): Promise<Record<string, string[]>> {
 
 test("indexes hold what a look at all rows says, whatever fails", { timeout: 60_000 }, async () => {
   await fc.assert(
-    fc.asyncProperty(fc.array(change, { minLength: 4, maxLength: 24 }), async (changes) => {
+    fc.property(fc.array(change, { minLength: 4, maxLength: 24 }), async (changes) => {
       const kv = new MemoryKv();
       const session = await (await SqlClient.open(kv, simRuntime(1))).connect();
       for (const text of definition) expect((await runText(session, text)).error).toBeUndefined();

@@ -446,7 +446,9 @@ test("the message for a duplicate key of a bulk insert makes its long calls on a
     `CREATE TABLE loaded (id int PRIMARY KEY, n int);
     CREATE UNIQUE INDEX ON loaded ((id - length(quote_literal(repeat('a', n))))) WHERE n > 0`,
   );
-  onTestFinished(async () => void (await runText(session, "DROP TABLE loaded")));
+  onTestFinished(async () => {
+    await runText(session, "DROP TABLE loaded");
+  });
   const { error } = await runText(
     session,
     `INSERT INTO loaded SELECT g, CASE WHEN g > 69998 THEN 200000 + g END FROM generate_series(1, 70000) g`,

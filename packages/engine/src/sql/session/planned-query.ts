@@ -386,8 +386,12 @@ export class PlannedQuery {
   }
 
   get operator(): Operator {
-    this.#operator ??= compilePlan(this.plan, this.#parts);
-    return this.#operator;
+    return this.#operator ?? this.compile();
+  }
+
+  /** Makes the `operator`, unless it is there. */
+  compile(): Operator {
+    return (this.#operator ??= compilePlan(this.plan, this.#parts));
   }
 
   /** The same for rows that are only printed. They may have places in a stored row instead of values (`stored-text.ts`). */

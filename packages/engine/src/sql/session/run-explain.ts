@@ -41,7 +41,7 @@ export async function runExplain(
     return { plan: optimised, planned: made, estimate: rowsOf };
   });
   // A constant that cannot be computed is an error here as well.
-  void planned?.operator;
+  planned?.compile();
   let run: ExplainRun | undefined;
   let shown = plan;
   if (options.analyze) {

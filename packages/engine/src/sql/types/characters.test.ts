@@ -1,4 +1,4 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, test } from "vitest";
 import { sampledCount } from "#testing/sampled.ts";
 import {
@@ -20,9 +20,9 @@ const text = fc
   .map(([part, times]) => part.repeat(times));
 const few = fc.string({ unit: fc.constantFrom("a", "b", "é", "😀", "z"), maxLength: 4 });
 
-test("texts are worked on by character, as if they were lists of them", () => {
+test("texts are worked on by character, as if they were lists of them", async () => {
   const position = fc.integer({ min: 0, max: 40 });
-  fc.assert(
+  await fc.assert(
     fc.property(text, few, few, position, position, (source, from, to, start, length) => {
       const characters = Array.from(source);
       const targets = Array.from(to);
@@ -43,9 +43,9 @@ test("texts are worked on by character, as if they were lists of them", () => {
   );
 });
 
-test("quotes and backslashes are escaped, also where every character is one", () => {
+test("quotes and backslashes are escaped, also where every character is one", async () => {
   const part = fc.string({ unit: fc.constantFrom('"', "\\", "a", "😀"), maxLength: 6 });
-  fc.assert(
+  await fc.assert(
     fc.property(part, fc.constantFrom(1, 1, 40_000), (one, times) => {
       const source = one.repeat(times);
       expect(escapeQuotes(source, "\\")).toBe(source.replaceAll(/["\\]/g, "\\$&"));
@@ -55,8 +55,8 @@ test("quotes and backslashes are escaped, also where every character is one", ()
   );
 });
 
-test("what is trimmed off are characters of the set, and all of them", () => {
-  fc.assert(
+test("what is trimmed off are characters of the set, and all of them", async () => {
+  await fc.assert(
     fc.property(text, few, (source, set) => {
       const isKept = (one: string): boolean => !Array.from(set).includes(one);
       const characters = Array.from(source);

@@ -29,7 +29,11 @@ test.each([
   ["KOI8R", "мир", "cdc9d2"],
   ["SJIS", "ｱ表", "b1 955c"],
   ["EUC_JP", "ｱ丂日", "8eb1 8fb0a1 c6fc"],
-  ["BIG5", "二十卅", "a447 a451 a4ca"],
+  ["BIG5", "二十卅═", "a447 a451 a4ca a2a4"],
+  ["EUC_JP", "aé丨№", "61 8fabb1 8fb0a9 ade2"],
+  ["LATIN1", "\u0080\u009f", "80 9f"],
+  ["LATIN5", "\u0080ğ", "80 f0"],
+  ["KOI8U", "є╝╬", "a4 ae be"],
   ["GB18030", "😀\ufffd中", "9439fc36 8431a437 d6d0"],
 ])("text goes out in %s and comes back", (name, text, hex) => {
   const encoding = clientEncoding(name);
@@ -61,6 +65,14 @@ test.each([
   ["SJIS", "日¥", "0xc2 0xa5"],
 ])("%s does not have all of %s", (name, text, named) => {
   expect(() => clientEncoding(name)?.encode(text)).toThrow(`byte sequence ${named} in encoding`);
+});
+
+test.each([
+  ["LATIN1", "5 €é", "35203fe9"],
+  ["WIN1252", "\u0081€", "3f80"],
+  ["EUC_JP", "😀é가丂", "3f8fabb13f8fb0a1"],
+])("a message in %s has question marks for what is not there", (name, text, hex) => {
+  expect(clientEncoding(name)?.encodeLoosely(text).toString("hex")).toBe(hex);
 });
 
 test("a missing character is found without a conversion for each one before it", () => {

@@ -1,5 +1,5 @@
-import iconv from "iconv-lite";
 import { SqlError } from "#base/errors.ts";
+import { Converter } from "./converter.ts";
 import { multibyteForms, type MultibyteForms } from "./multibyte-forms.ts";
 import {
   characterBytes,
@@ -11,7 +11,7 @@ import {
 } from "./utf8.ts";
 
 /** PostgreSQL's names of encodings that text can come and go in, with iconv's. */
-const converters: Readonly<Record<string, string>> = {
+const labels: Readonly<Record<string, string>> = {
   BIG5: "cp950",
   EUC_CN: "gb2312",
   EUC_JP: "euc-jp",
@@ -80,10 +80,7 @@ const aliases: Readonly<Record<string, string>> = {
 };
 
 const byWord: ReadonlyMap<string, string> = new Map(
-  ["UTF8", "SQL_ASCII", ...Object.keys(converters), ...unconverted].map((name) => [
-    wordOf(name),
-    name,
-  ]),
+  ["UTF8", "SQL_ASCII", ...Object.keys(labels), ...unconverted].map((name) => [wordOf(name), name]),
 );
 
 function wordOf(name: string): string {
@@ -113,9 +110,9 @@ const encodings = new Map<string, ClientEncoding>();
 
 /** Undefined for UTF-8, which is what text is kept in, and for SQL_ASCII, which leaves it as it is. */
 export function clientEncoding(name: string): ClientEncoding | undefined {
-  const converter = converters[name];
-  if (converter === undefined) return undefined;
-  const known = encodings.get(name) ?? new ClientEncoding(name, converter);
+  const label = labels[name];
+  if (label === undefined) return undefined;
+  const known = encodings.get(name) ?? new ClientEncoding(name, label);
   encodings.set(name, known);
   return known;
 }
@@ -136,12 +133,6 @@ const twins: Readonly<Record<string, Readonly<Record<string, string>>>> = {
   },
 };
 
-/** BIG5 has the ideographs for ten and thirty twice. The converter picks those among the symbols, which PostgreSQL cannot read. */
-const big5Ideographs: ReadonlyMap<number, number> = new Map([
-  [0xa2cc, 0xa451],
-  [0xa2ce, 0xa4ca],
-]);
-
 /** Of the four-byte codes of GB18030. The converter makes up characters for the others, and one of these is U+FFFD itself. */
 function isAssigned(code: number): boolean {
   return code <= 0x8431_a439 || (code >= 0x9030_8130 && code <= 0xe332_9a35);
@@ -150,13 +141,13 @@ function isAssigned(code: number): boolean {
 /** Another encoding than UTF-8 in which a client reads and writes. */
 export class ClientEncoding {
   readonly name: string;
-  readonly #converter: string;
+  readonly #converter: Converter;
   readonly #forms: MultibyteForms | undefined;
   readonly #twins: readonly (readonly [unknown: string, known: string])[];
 
-  constructor(name: string, converter: string) {
+  constructor(name: string, label: string) {
     this.name = name;
-    this.#converter = converter;
+    this.#converter = new Converter(name, label);
     this.#forms = multibyteForms[name];
     this.#twins = Object.entries(twins[name] ?? {});
   }
@@ -172,7 +163,7 @@ export class ClientEncoding {
   encode(given: string): Buffer {
     if (!/[^\0-\x7f]/.test(given)) return Buffer.from(given, "latin1");
     const text = this.#withKnownTwins(given);
-    const bytes = this.#write(text);
+    const bytes = this.#converter.write(text);
     const back = this.#read(bytes).text;
     if (back === text) return bytes;
     let at = 0;
@@ -183,7 +174,7 @@ export class ClientEncoding {
 
   /** For messages, which must arrive: a question mark stands for what is not there. */
   encodeLoosely(text: string): Buffer {
-    return this.#write(this.#withKnownTwins(text));
+    return this.#converter.write(this.#withKnownTwins(text));
   }
 
   pieces(): TextPieces {
@@ -198,16 +189,6 @@ export class ClientEncoding {
     return this.#twins.reduce((all, [unknown, known]) => all.replaceAll(unknown, known), text);
   }
 
-  #write(text: string): Buffer {
-    const bytes = iconv.encode(text, this.#converter);
-    if (this.name !== "BIG5" || !/[十卅]/.test(text)) return bytes;
-    for (let at = 0; at < bytes.length; at += this.#lengthAt(bytes, at) || 1) {
-      const usual = big5Ideographs.get(((bytes[at] ?? 0) << 8) | (bytes[at + 1] ?? 0));
-      if (usual !== undefined) bytes.writeUInt16BE(usual, at);
-    }
-    return bytes;
-  }
-
   #lengthAt(bytes: Uint8Array, at: number): number {
     return this.#forms?.lengthAt(bytes, at) ?? 1;
   }
@@ -215,7 +196,7 @@ export class ClientEncoding {
   #read(bytes: Uint8Array): Reading {
     const end = this.#forms?.wholeLength(bytes) ?? bytes.length;
     const whole = Buffer.from(bytes.buffer, bytes.byteOffset, end);
-    const text = iconv.decode(whole, this.#converter, { stripBOM: false });
+    const text = this.#converter.read(whole);
     const fault = /[\0\ud800-\udfff\ufffd]/.test(text) ? this.#findFault(whole, text) : undefined;
     return fault ?? (end === bytes.length ? { text } : { text, badAt: end });
   }

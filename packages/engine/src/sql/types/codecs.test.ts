@@ -1,6 +1,6 @@
 import { hstore, hstoreOf } from "./builtin/hstore.ts";
 import { rangeTypes } from "./builtin/range.ts";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { packTimeWithZone } from "./time-with-zone.ts";
 import { describe, expect, test } from "vitest";
 import { ByteReader } from "#base/byte-reader.ts";
@@ -165,8 +165,8 @@ function plain(datum: Datum): Datum {
 }
 
 describe.each(types)("%s", (_name, typeOid, arbitrary) => {
-  test("text form reads back as it was", () => {
-    fc.assert(
+  test("text form reads back as it was", async () => {
+    await fc.assert(
       fc.property(arbitrary, (datum) => {
         const shown = formatText(typeOid, datum, context);
         expect(parseText(typeOid, -1, shown, context)).toEqual(datum);
@@ -174,8 +174,8 @@ describe.each(types)("%s", (_name, typeOid, arbitrary) => {
     );
   });
 
-  test("binary form reads back as it was", () => {
-    fc.assert(
+  test("binary form reads back as it was", async () => {
+    await fc.assert(
       fc.property(arbitrary, (datum) => {
         expect(
           parseBinary(typeOid, -1, writeBinary(getType(typeOid), datum, context), context),
@@ -184,9 +184,9 @@ describe.each(types)("%s", (_name, typeOid, arbitrary) => {
     );
   });
 
-  test("row form reads back as it was", () => {
+  test("row form reads back as it was", async () => {
     const codec = valueCodecFor(typeOid);
-    fc.assert(
+    await fc.assert(
       fc.property(arbitrary, (datum) => {
         const writer = new ByteWriter();
         codec.write(writer, datum);
@@ -199,10 +199,10 @@ describe.each(types)("%s", (_name, typeOid, arbitrary) => {
 
   test.skipIf(getType(typeOid).order === undefined)(
     "keys sort as values do, and equal values hash alike",
-    () => {
+    async () => {
       const compare = comparatorFor(typeOid);
       const hash = hashKeyFor(typeOid);
-      fc.assert(
+      await fc.assert(
         fc.property(arbitrary, arbitrary, (left, right) => {
           const order = Math.sign(compare(left, right));
           expect(Math.sign(compareBytes(keyOf(typeOid, left), keyOf(typeOid, right)))).toBe(order);
@@ -216,9 +216,9 @@ describe.each(types)("%s", (_name, typeOid, arbitrary) => {
 
   test.skipIf(getType(typeOid).order === undefined || orderNumbersFor(typeOid) === undefined)(
     "a value with a smaller number for sorts comes first",
-    () => {
+    async () => {
       const compare = comparatorFor(typeOid);
-      fc.assert(
+      await fc.assert(
         fc.property(arbitrary, arbitrary, (one, other) => {
           const numbers = orderNumbersFor(typeOid)?.();
           for (const value of [one, other]) numbers?.learn(value);
@@ -229,21 +229,21 @@ describe.each(types)("%s", (_name, typeOid, arbitrary) => {
     },
   );
 
-  test("keys that promise to give the value back do", () => {
+  test("keys that promise to give the value back do", async () => {
     const decode = findKeyColumnDecoder(typeOid);
     if (decode === undefined) return;
-    fc.assert(
+    await fc.assert(
       fc.property(arbitrary, (datum) => {
         expect(decode(new KeyReader(keyOf(typeOid, datum)))).toEqual(plain(datum));
       }),
     );
   });
 
-  test("what is read of a key for people equals what was written", () => {
+  test("what is read of a key for people equals what was written", async () => {
     const decode = findEqualValueDecoder(typeOid);
     if (decode === undefined) return;
     const compare = comparatorFor(typeOid);
-    fc.assert(
+    await fc.assert(
       fc.property(arbitrary, (datum) => {
         expect(Math.abs(compare(decode(new KeyReader(keyOf(typeOid, datum))), datum))).toBe(0);
       }),

@@ -1,4 +1,4 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, test } from "vitest";
 import { firstRanks, rankBetween } from "./enum-rank.ts";
 
@@ -16,9 +16,9 @@ test("new types have short ranks, in order", () => {
   expect(Math.max(...firstRanks(35).map((rank) => rank.length))).toBe(1);
 });
 
-test("there is a rank for a new value at any place, however many come there", () => {
+test("there is a rank for a new value at any place, however many come there", async () => {
   const places = fc.array(fc.tuple(fc.nat(), fc.integer({ min: 1, max: 60 })), { maxLength: 10 });
-  fc.assert(
+  await fc.assert(
     fc.property(fc.nat({ max: 40 }), places, (count, insertions) => {
       const ranks = [...firstRanks(count)];
       for (const [seed, times] of insertions) {

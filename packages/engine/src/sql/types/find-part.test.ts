@@ -1,4 +1,4 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, test } from "vitest";
 import { findPart, nativePartMax, splitAtParts } from "./find-part.ts";
 
@@ -16,8 +16,8 @@ const blocks = (minLength: number, maxLength: number) =>
     size: "max",
   });
 
-test("parts are found where indexOf and split find them", () => {
-  fc.assert(
+test("parts are found where indexOf and split find them", async () => {
+  await fc.assert(
     fc.property(
       blocks(0, 12),
       blocks(1, 8),

@@ -103,12 +103,8 @@ function regexpReplace(
 function regexpCount(source: string, pattern: string, start: number, flags: string): number {
   checkCount("start", start, 1);
   checkFlags(flags, "regexp_count()");
-  let count = 0;
-  for (const match of eachMatch(source, pattern, flags, startIndex(source, start))) {
-    void match;
-    count++;
-  }
-  return count;
+  const matches = eachMatch(source, pattern, flags, startIndex(source, start));
+  return Iterator.from(matches).reduce((count) => count + 1, 0);
 }
 
 interface Occurrence {

@@ -19,13 +19,16 @@ test.each([
   "America/New_York",
   "Africa/Monrovia",
   "XYZ-120:30:15",
-])("the formatter for many timestamps writes them like the general one, in zone %s", (name) => {
-  const zone = name === undefined ? undefined : getTimeZone(name);
-  const format = isoTimestampFormatter(zone);
-  fc.assert(
-    fc.property(micros, (value) => {
-      expect(format(value)).toBe(formatTimestamp(value, { format: "ISO", order: "MDY" }, zone));
-    }),
-    { numRuns: 500 },
-  );
-});
+])(
+  "the formatter for many timestamps writes them like the general one, in zone %s",
+  async (name) => {
+    const zone = name === undefined ? undefined : getTimeZone(name);
+    const format = isoTimestampFormatter(zone);
+    await fc.assert(
+      fc.property(micros, (value) => {
+        expect(format(value)).toBe(formatTimestamp(value, { format: "ISO", order: "MDY" }, zone));
+      }),
+      { numRuns: 500 },
+    );
+  },
+);

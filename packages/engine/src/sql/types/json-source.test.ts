@@ -1,4 +1,4 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, test } from "vitest";
 import { sourceAtPath, sourceWithoutNulls } from "./json-source.ts";
 
@@ -12,8 +12,8 @@ const { document } = fc.letrec<{ document: unknown }>((tie) => ({
 }));
 const indent = fc.constantFrom("", " ", "\t\r");
 
-test("null members go at every depth, and nothing else", () => {
-  fc.assert(
+test("null members go at every depth, and nothing else", async () => {
+  await fc.assert(
     fc.property(document, indent, (value, space) => {
       // In an array, JSON.stringify writes null for what is left out.
       const stripped = JSON.stringify([value], (_, inner: unknown) => inner ?? undefined);
@@ -23,9 +23,9 @@ test("null members go at every depth, and nothing else", () => {
   );
 });
 
-test("a path leads to the text of the value that it leads to in the parsed document", () => {
+test("a path leads to the text of the value that it leads to in the parsed document", async () => {
   const path = fc.array(fc.constantFrom("a", "0", "1", "-1", '"'), { minLength: 1, maxLength: 3 });
-  fc.assert(
+  await fc.assert(
     fc.property(document, path, indent, (value, steps, space) => {
       const expected = steps.reduce<unknown>((inner, step) => {
         if (typeof inner !== "object" || inner === null) return undefined;

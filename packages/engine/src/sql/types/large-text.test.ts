@@ -1,4 +1,4 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, test } from "vitest";
 import type { Steps } from "#base/steps.ts";
 import { oids } from "./builtin-types.ts";
@@ -40,8 +40,8 @@ const { document } = fc.letrec<{ document: JsonValue; leaf: JsonValue }>((tie) =
   leaf: fc.oneof(fc.string(), fc.boolean(), fc.constant(null), fc.nat().map(numericFromInteger)),
 }));
 
-test("documents in steps have the text that they have in one go", () => {
-  fc.assert(
+test("documents in steps have the text that they have in one go", async () => {
+  await fc.assert(
     fc.property(document, (value) => {
       const steps = largeTextSteps(oids.jsonb, new Jsonb(value), context);
       if (steps !== undefined) expect(run(steps).result).toBe(formatJson(value));
@@ -50,9 +50,9 @@ test("documents in steps have the text that they have in one go", () => {
   );
 });
 
-test("arrays in steps have the text that they have in one go", () => {
+test("arrays in steps have the text that they have in one go", async () => {
   const dimensions = fc.array(fc.integer({ min: 1, max: 40 }), { minLength: 1, maxLength: 3 });
-  fc.assert(
+  await fc.assert(
     fc.property(dimensions, fc.integer({ min: 0, max: 1 }), (lengths, lowerBound) => {
       const count = lengths.reduce((product, length) => product * length, 1);
       const items = Array.from({ length: count }, (_, at) => (at % 7 === 0 ? null : `a ${at}`));
@@ -73,12 +73,12 @@ test("what is small takes no steps; what is large takes many, also deep inside",
   expect(steps === undefined ? 0 : run(steps).steps).toBeGreaterThan(70);
 });
 
-test("an object of very many entries is the same in steps", () => {
+test("an object of very many entries is the same in steps", async () => {
   const entries = fc.array(fc.tuple(fc.string({ maxLength: 3 }), fc.boolean()), {
     maxLength: 4_000,
     size: "max",
   });
-  fc.assert(
+  await fc.assert(
     fc.property(entries, (given) => {
       expect([...run(jsonObjectSteps(given)).result]).toEqual([...jsonObject(given)]);
     }),

@@ -1,4 +1,4 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, test } from "vitest";
 import { isLike, isLikeIgnoringCase } from "./like.ts";
 
@@ -11,7 +11,7 @@ function naive(text: readonly string[], pattern: readonly string[]): boolean {
   return (head === "_" || head.replace(/^\\/, "") === text[0]) && naive(text.slice(1), rest);
 }
 
-test("LIKE agrees with trying every way", () => {
+test("LIKE agrees with trying every way", async () => {
   const text = fc.array(fc.constantFrom("a", "a", "b", "😀", "%", "\\"), { maxLength: 7 });
   const piece = fc.constantFrom(
     "a",
@@ -27,7 +27,7 @@ test("LIKE agrees with trying every way", () => {
     "\\\\",
     "\\😀",
   );
-  fc.assert(
+  await fc.assert(
     fc.property(text, fc.array(piece, { maxLength: 6 }), (characters, pattern) => {
       const expected = naive(characters, pattern);
       expect(isLike(characters.join(""), pattern.join(""))).toBe(expected);

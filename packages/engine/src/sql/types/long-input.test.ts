@@ -1,4 +1,4 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, test } from "vitest";
 import { isSqlError } from "#base/errors.ts";
 import { allSteps } from "#base/steps.ts";
@@ -118,13 +118,13 @@ test.each([oids.date, oids.time, oids.timestamptz])(
   },
 );
 
-test("any bytes come back from their escape format", () => {
+test("any bytes come back from their escape format", async () => {
   const escaping = { ...context, format: { ...context.format, byteaOutput: "escape" } } as const;
   const format = getType(oids.bytea).text.formatter(escaping);
   expect(format(Uint8Array.of(0, 31, 32, 92, 126, 127, 255))).toBe(
     String.raw`\000\037 \\~\177\377`,
   );
-  fc.assert(
+  await fc.assert(
     fc.property(fc.uint8Array(), (bytes) => {
       expect(parseText(oids.bytea, -1, format(bytes), context)).toEqual(bytes);
     }),

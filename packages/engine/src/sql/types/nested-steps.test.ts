@@ -1,4 +1,4 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, test } from "vitest";
 import { allSteps } from "#base/steps.ts";
 import { fixedContext } from "#testing/postgres-oracle.ts";
@@ -80,9 +80,9 @@ function called(name: string, argTypes: readonly number[]): ScalarFunction {
 
 const textOf = (datum: Datum) => (datum instanceof Jsonb ? formatJson(datum.value) : datum);
 
-test("values within values have the text in steps that they have in one go", () => {
+test("values within values have the text in steps that they have in one go", async () => {
   let largeCount = 0;
-  fc.assert(
+  await fc.assert(
     fc.property(values, ({ oid, datum }) => {
       const steps = largeTextSteps(oid, datum, context);
       if (steps === undefined) return;
@@ -94,8 +94,8 @@ test("values within values have the text in steps that they have in one go", () 
   expect(largeCount).toBeGreaterThan(10);
 });
 
-test("they have the same binary form, too", () => {
-  fc.assert(
+test("they have the same binary form, too", async () => {
+  await fc.assert(
     fc.property(values, ({ oid, datum }) => {
       const { binary } = getType(oid);
       const steps = binary?.writeInSteps?.(datum, context);
@@ -126,8 +126,8 @@ test.each(['"', "\\", " ", "x"])("a long string of %s is quoted as a short one i
 
 test.each(["to_json", "to_jsonb", "json_build_array", "jsonb_build_object", "concat_ws"])(
   "%s gives in steps what it gives in one go",
-  (name) => {
-    fc.assert(
+  async (name) => {
+    await fc.assert(
       fc.property(values, (value) => {
         const args = !name.startsWith("to_") ? [{ oid: oids.text, datum: "k" }, value] : [value];
         const fn = called(
@@ -143,13 +143,13 @@ test.each(["to_json", "to_jsonb", "json_build_array", "jsonb_build_object", "con
   },
 );
 
-test("array_to_string gives in steps what it gives in one go, also across many nulls", () => {
+test("array_to_string gives in steps what it gives in one go, also across many nulls", async () => {
   const sparse = arrayOf(
     oids.text,
     Array.from({ length: 5_000 }, (_, at) => (at % 2_400 === 2_000 ? "" : null)),
   );
   const fn = called("array_to_string", []);
-  fc.assert(
+  await fc.assert(
     fc.property(
       fc.oneof(flatArrays, outerArrays),
       fc.constantFrom(null, "", "*"),
@@ -241,13 +241,13 @@ test.each<[number, readonly Datum[]]>([
   [oids.float8, [0, -0, NaN, -NaN, 1, null]],
   [oids.int8, [0n, 1n, 2n ** 62n, 2n ** 62n + 1n, null]],
   [oids.text, ["", "\u0001", "a", "\u0001a", "é", null]],
-])("arrays of type %i have the same hash key just if they are equal", (oid, items) => {
+])("arrays of type %i have the same hash key just if they are equal", async (oid, items) => {
   const { arrayOid } = getType(oid);
   const arrays = fc
     .tuple(fc.array(fc.constantFrom(...items), { maxLength: 2 }), fc.nat(1))
     .map(([some, lowerBound]) => arrayOf(oid, some, lowerBound));
   const keyOf = hashKeyFor(arrayOid);
-  fc.assert(
+  await fc.assert(
     fc.property(arrays, arrays, (one, other) => {
       expect(keyOf(one) === keyOf(other)).toBe(getType(arrayOid).order?.compare(one, other) === 0);
     }),

@@ -1,4 +1,4 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, test } from "vitest";
 import { sqrtBigint } from "./numeric-functions.ts";
 import { compareNumeric, decimalDigits, finiteNumeric, pow10, trimScale } from "./numeric.ts";
@@ -10,8 +10,8 @@ const longIntegers = fc
     fc.constantFrom(first, 1n).map((factor) => factor * 10n ** BigInt(zeros + 1) + offset),
   );
 
-test("digits are counted as in the text", () => {
-  fc.assert(
+test("digits are counted as in the text", async () => {
+  await fc.assert(
     fc.property(longIntegers, (value) => {
       const { length } = String(value);
       expect([decimalDigits(value), decimalDigits(-value)]).toEqual([length, length]);
@@ -20,8 +20,8 @@ test("digits are counted as in the text", () => {
   );
 });
 
-test("an integer root is the greatest whose square is not above the value", () => {
-  fc.assert(
+test("an integer root is the greatest whose square is not above the value", async () => {
+  await fc.assert(
     fc.property(longIntegers, (root) => {
       const square = root * root;
       expect([square - 1n, square, square + 2n * root].map(sqrtBigint)).toEqual([
@@ -44,7 +44,7 @@ test.each([15, 511, 512, 1_041])("%i zeros at the end of a fraction are dropped"
   expect(trimmed(zeros + 3)).toEqual(finiteNumeric(7n, 2));
 });
 
-test("numerics of any lengths and scales are in the order of their values", () => {
+test("numerics of any lengths and scales are in the order of their values", async () => {
   const coefficients = fc.oneof(
     fc.bigInt(-3n, 3n),
     fc
@@ -52,7 +52,7 @@ test("numerics of any lengths and scales are in the order of their values", () =
       .map(([first, zeros]) => first * pow10(zeros)),
   );
   const numerics = fc.tuple(coefficients, fc.constantFrom(0, 1, 12, 90));
-  fc.assert(
+  await fc.assert(
     fc.property(numerics, numerics, (left, right) => {
       const difference = left[0] * pow10(right[1]) - right[0] * pow10(left[1]);
       const order = compareNumeric(finiteNumeric(...left), finiteNumeric(...right));

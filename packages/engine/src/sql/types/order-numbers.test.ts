@@ -1,4 +1,4 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, test } from "vitest";
 import { assert } from "#base/assert.ts";
 import { citextType } from "./builtin/citext.ts";
@@ -33,10 +33,10 @@ function expectInOrder(typeOid: number, values: readonly Datum[]): void {
   }
 }
 
-test("a text with a smaller number comes first", () => {
+test("a text with a smaller number comes first", async () => {
   const unit = fc.constantFrom(..."\x01ab\x7f\x80éĀ\u7eff\u7f00\u7f01\uffee".split(""), "😀", "😁");
   const ends = fc.array(fc.string({ unit, maxLength: 8 }), { maxLength: 20 });
-  fc.assert(
+  await fc.assert(
     fc.property(
       fc.constantFrom("", "https://", "x".repeat(127), "x".repeat(200)),
       ends,
@@ -79,9 +79,9 @@ const finite = fc
   )
   .map(([coefficient, scale]) => finiteNumeric(coefficient, scale));
 
-test("so does a numeric, whatever its scale", () => {
+test("so does a numeric, whatever its scale", async () => {
   const special = fc.constantFrom(numericNaN, numericInfinity, numericNegativeInfinity);
-  fc.assert(
+  await fc.assert(
     fc.property(
       fc.array(fc.oneof({ arbitrary: finite, weight: 9 }, special), { maxLength: 30 }),
       (values) => expectInOrder(oids.numeric, values),
@@ -90,8 +90,8 @@ test("so does a numeric, whatever its scale", () => {
   );
 });
 
-test("a numeric has the double and the digits that its text has", () => {
-  fc.assert(
+test("a numeric has the double and the digits that its text has", async () => {
+  await fc.assert(
     fc.property(finite, (value) => {
       expect(numericToNumber(value)).toBe(Number(formatNumeric(value)));
       expect(decimalDigits(value.coefficient)).toBe(

@@ -1,4 +1,4 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, test } from "vitest";
 import { ByteReader, MalformedBytes } from "#base/byte-reader.ts";
 import { ByteWriter } from "#base/byte-writer.ts";
@@ -61,8 +61,8 @@ function stored(value: JsonValue): StoredJsonb {
 
 const textOf = (document: Jsonb | undefined) => document && formatJson(document.value);
 
-test("a stored document has the members of a decoded one, however often it is asked", () => {
-  fc.assert(
+test("a stored document has the members of a decoded one, however often it is asked", async () => {
+  await fc.assert(
     fc.property(
       documents,
       fc.array(fc.array(keys, { maxLength: 3 }), { maxLength: 12 }),
@@ -80,9 +80,9 @@ test("a stored document has the members of a decoded one, however often it is as
   );
 });
 
-test("a long array has the items of a decoded one, and is not decoded for them", () => {
+test("a long array has the items of a decoded one, and is not decoded for them", async () => {
   const steps = fc.constantFrom("0", "1", " +2", "-1", "-0", "-4", "5", "a", "1.0");
-  fc.assert(
+  await fc.assert(
     fc.property(
       fc.array(documents, { maxLength: 4 }),
       fc.array(
@@ -106,9 +106,9 @@ test("a long array has the items of a decoded one, and is not decoded for them",
   );
 });
 
-test("it has the type and the length of a decoded one", () => {
+test("it has the type and the length of a decoded one", async () => {
   const wide = fc.nat(20_000).map((length) => Array.from({ length }, () => null));
-  fc.assert(
+  await fc.assert(
     fc.property(fc.oneof(documents, wide), (value) => {
       for (const ask of [typeOfDocument, lengthOfDocument]) {
         expect(ask(stored(value))).toBe(ask(new Jsonb(value)));
@@ -117,8 +117,8 @@ test("it has the type and the length of a decoded one", () => {
   );
 });
 
-test("it contains what a decoded one does", () => {
-  fc.assert(
+test("it contains what a decoded one does", async () => {
+  await fc.assert(
     fc.property(documents, documents, keys, (value, other, key) => {
       const member = memberOfDocument(new Jsonb(value), key)?.value;
       const itself = member === undefined ? value : jsonObject([[key, member]]);
@@ -133,7 +133,7 @@ test("it contains what a decoded one does", () => {
   );
 });
 
-test("it has the text of a decoded one", () => {
+test("it has the text of a decoded one", async () => {
   const odd = [
     "",
     'a"\\/',
@@ -142,7 +142,7 @@ test("it has the text of a decoded one", () => {
     "\u0001".repeat(6_000),
     "x".repeat(20_000),
   ];
-  fc.assert(
+  await fc.assert(
     fc.property(documents, fc.constantFrom(...odd), (value, text) => {
       for (const each of [value, text, jsonObject([[text, [value, text]]])]) {
         expect(stored(each).format()).toBe(formatJson(each));
@@ -152,8 +152,8 @@ test("it has the text of a decoded one", () => {
   );
 });
 
-test("it is as large as a decoded one", () => {
-  fc.assert(
+test("it is as large as a decoded one", async () => {
+  await fc.assert(
     fc.property(documents, fc.nat(12), (value, partsMax) => {
       expect(isLargeDocument(stored(value), partsMax)).toBe(isLarge(value, partsMax));
     }),
@@ -200,7 +200,7 @@ test("a large one is decoded in steps when its text is asked for", () => {
 
 const { compare } = jsonb.order ?? { compare: () => NaN };
 
-test("documents have the same canonical form just if they are equal, stored or not", () => {
+test("documents have the same canonical form just if they are equal, stored or not", async () => {
   const numbers = fc.constantFrom(
     "0",
     "0.00",
@@ -220,7 +220,7 @@ test("documents have the same canonical form just if they are equal, stored or n
   );
   const alike = fc.array(numbers, { maxLength: 2 }).map((items) => parseJson(`[${items.join()}]`));
   const pairs = fc.oneof(fc.tuple(documents, documents), fc.tuple(alike, alike));
-  fc.assert(
+  await fc.assert(
     fc.property(pairs, ([one, other]) => {
       expect(canonicalForm(stored(one))).toBe(canonicalForm(new Jsonb(one)));
       const hashed = stored(one);
@@ -238,9 +238,9 @@ test("a stored document with an unknown tag has no canonical form", () => {
   expect(() => canonicalForm(ofBytes(bytes))).toThrow(MalformedBytes);
 });
 
-test("a long one is ordered, hashed and written as a decoded one, and is not decoded for it", () => {
+test("a long one is ordered, hashed and written as a decoded one, and is not decoded for it", async () => {
   const filler = Array.from({ length: 3_000 }, () => "x".repeat(90));
-  fc.assert(
+  await fc.assert(
     fc.property(documents, documents, fc.boolean(), (one, other, isLong) => {
       const [left, right] = [[one, filler], isLong ? [other, filler] : other];
       const document = stored(left);

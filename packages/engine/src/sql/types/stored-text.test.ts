@@ -28,25 +28,28 @@ test.each<[string, number, fc.Arbitrary<Datum>]>([
   ["numerics", oids.numeric, numerics],
   ["timestamps", oids.timestamptz, integers([40n, 52n, 53n], 7n)],
   ["uuids", oids.uuid, fc.uuid()],
-])("%s are printed from their bytes as they are formatted, within their room", (_, oid, datums) => {
-  const type = getType(oid);
-  const print = type.text.stored?.printer(context);
-  const format = type.text.formatter(context);
-  let printedCount = 0;
-  fc.assert(
-    fc.property(datums, (datum) => {
-      const writer = new ByteWriter().u8(0xff);
-      valueCodecFor(oid).write(writer, datum);
-      const place = placeOf(1, writer.length - 1);
-      const stored = writer.u8(0xff).finish();
-      const out = Buffer.alloc(3 + printedBytesExpected(place));
-      const end = print?.(stored, place, out, 3) ?? -1;
-      expect(format(datumAtPlace(type, stored, place))).toBe(format(datum));
-      if (end === -1) return;
-      printedCount++;
-      expect(out.toString("utf8", 0, end)).toBe(`\0\0\0${format(datum)}`);
-    }),
-    { numRuns: 2_000 },
-  );
-  expect(printedCount).toBeGreaterThan(1_000);
-});
+])(
+  "%s are printed from their bytes as they are formatted, within their room",
+  async (_, oid, datums) => {
+    const type = getType(oid);
+    const print = type.text.stored?.printer(context);
+    const format = type.text.formatter(context);
+    let printedCount = 0;
+    await fc.assert(
+      fc.property(datums, (datum) => {
+        const writer = new ByteWriter().u8(0xff);
+        valueCodecFor(oid).write(writer, datum);
+        const place = placeOf(1, writer.length - 1);
+        const stored = writer.u8(0xff).finish();
+        const out = Buffer.alloc(3 + printedBytesExpected(place));
+        const end = print?.(stored, place, out, 3) ?? -1;
+        expect(format(datumAtPlace(type, stored, place))).toBe(format(datum));
+        if (end === -1) return;
+        printedCount++;
+        expect(out.toString("utf8", 0, end)).toBe(`\0\0\0${format(datum)}`);
+      }),
+      { numRuns: 2_000 },
+    );
+    expect(printedCount).toBeGreaterThan(1_000);
+  },
+);

@@ -1,4 +1,4 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, test } from "vitest";
 import type { TermOperator } from "./index-terms.ts";
 import { isLike, isLikeIgnoringCase } from "./like.ts";
@@ -17,10 +17,10 @@ function isFound(text: string, operator: TermOperator, searched: string): boolea
   return count >= (mode === "all" ? terms.size : countMin);
 }
 
-test("the terms of a pattern lead to every text that matches it", () => {
+test("the terms of a pattern lead to every text that matches it", async () => {
   let matches = 0;
   const changes = fc.array(fc.constantFrom("", "", "", "%", "_", "upper"));
-  fc.assert(
+  await fc.assert(
     fc.property(characters, changes, (letters, changed) => {
       const text = letters.join("");
       const pattern = letters
@@ -40,8 +40,8 @@ test("the terms of a pattern lead to every text that matches it", () => {
   expect(isFound("x".repeat(900), "~~", "x".repeat(900))).toBe(true);
 });
 
-test("the terms of a text lead to every similar one", () => {
-  fc.assert(
+test("the terms of a text lead to every similar one", async () => {
+  await fc.assert(
     fc.property(characters, characters, characters, (one, common, other) => {
       const [searched, text] = [[...one, ...common].join(""), [...common, ...other].join("")];
       const wanted = trigramsOf(searched);

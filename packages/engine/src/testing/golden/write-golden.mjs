@@ -22,7 +22,7 @@ const root = fileURLToPath(new URL("../../../../../", import.meta.url));
 const [format, commit] = process.argv.slice(2);
 const git = (...words) => execFileSync("git", ["-C", root, ...words], { stdio: "inherit" });
 const write = (folder) =>
-  execFileSync("npx", ["tsx", join(folder, "write-samples.ts"), format, here], {
+  execFileSync(process.execPath, [join(folder, "write-samples.ts"), format, here], {
     cwd: join(folder, "../../.."),
     stdio: "inherit",
   });

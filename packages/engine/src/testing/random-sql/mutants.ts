@@ -72,7 +72,7 @@ function runWorker(
   onReport: (report: Exclude<MutantReport, { readonly kind: "done" }>) => void,
 ): Promise<WorkerEnd> {
   const program = fileURLToPath(new URL("mutant-worker.ts", import.meta.url));
-  const worker = fork(program, { execArgv: ["--import", "tsx", `--max-old-space-size=${heapMb}`] });
+  const worker = fork(program, { execArgv: [`--max-old-space-size=${heapMb}`] });
   return new Promise((resolve) => {
     let kind: WorkerEnd["kind"] = "done";
     let heardAtMs = performance.now();

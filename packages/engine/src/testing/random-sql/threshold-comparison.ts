@@ -56,7 +56,7 @@ class Answerer {
   }
 
   #start(): ChildProcess {
-    const loader = new URL("../../../../../scripts/lib/strip-types.mjs", import.meta.url);
+    const loader = new URL("../../../../../scripts/lib/load-engine.mjs", import.meta.url);
     return fork(fileURLToPath(new URL("answer-worker.ts", import.meta.url)), {
       execArgv: ["--import", loader.href, `--max-old-space-size=${heapMb}`],
       env: { ...process.env, HOLO_TEST_SMALL_THRESHOLDS: this.#groups },

@@ -61,7 +61,7 @@ test("no number is given out twice, and each node's come in order", async () => 
   });
   const increments = fc.constantFrom("1", "3", "-2");
   await fc.assert(
-    fc.asyncProperty(turns, increments, async (steps, increment) => {
+    fc.property(turns, increments, async (steps, increment) => {
       const isUp = !increment.startsWith("-");
       const bounds = isUp ? {} : { start: "-1", min: "-1000000", max: "-1" };
       const sequence = sequenceOf({ increment, ...bounds });

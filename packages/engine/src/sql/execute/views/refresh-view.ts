@@ -31,7 +31,7 @@ export async function refreshView(
   }
   const insert = compilePlan(insertInto(renewed, plan));
   try {
-    for await (const rows of insert.run(new Frame(run, undefined, []))) void rows;
+    await Array.fromAsync(insert.run(new Frame(run, undefined, [])));
   } catch (error) {
     throw isSqlError(error) ? asIndexError(error) : error;
   }

@@ -40,8 +40,7 @@ function watchCalls(): () => void {
 async function heldIn(change: string, before = "SELECT") {
   const { time, run, connect, checkIndexes } = await open(before);
   const expectThreads = watchCalls();
-  let release = (): void => undefined;
-  const held = new Promise<void>((resolve) => (release = resolve));
+  const { promise: held, resolve: release } = Promise.withResolvers<void>();
   const read = vi.spyOn(CopyFiller.prototype, "read");
   read.mockImplementation(async function (this: CopyFiller, ...args) {
     await held;

@@ -1,4 +1,4 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, test } from "vitest";
 import { replacePattern } from "#sql/types/regular-expression.ts";
 import { oracleUrl, PostgresOracle } from "#testing/postgres-oracle.ts";
@@ -38,7 +38,9 @@ const texts = fc.string({
 test.skipIf(oracleUrl === undefined)("patterns match the same parts as in PostgreSQL", async () => {
   const oracle = await PostgresOracle.connect(oracleUrl ?? "");
   try {
-    for (const [pattern, text] of fc.sample(fc.tuple(patterns(2), texts), 1_000)) {
+    for (const [pattern, text] of await fc.sample(fc.tuple(patterns(2), texts), {
+      numRuns: 1_000,
+    })) {
       const replaced = replacePattern(text, pattern, String.raw`<\&>`, { flags: "g" });
       const call = String.raw`regexp_replace('${text}', '${pattern}', '<\&>', 'g')`;
       expect(await oracle.query(`SELECT ${call}`), call).toMatchObject({ text: replaced });

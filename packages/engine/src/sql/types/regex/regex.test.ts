@@ -1,4 +1,4 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, test } from "vitest";
 import { findMatch, matchesPattern, replacePattern } from "#sql/types/regular-expression.ts";
 import { Regex, type MatchFinder } from "./regex.ts";
@@ -123,12 +123,18 @@ function nativeFinder(source: string, flags: string, text: string): MatchFinder 
   };
 }
 
-test.each([false, true])("a search finds what JavaScript does; repeated groups: %s", (repeats) => {
-  fc.assert(
-    fc.property(patterns(repeats), fc.constantFrom("gu", "giu"), texts, (source, flags, text) => {
-      const found = matchesOf(text, new Regex(new RegExp(source, flags)).searcherIn(text, "first"));
-      expect(found).toEqual(matchesOf(text, nativeFinder(source, flags, text)));
-    }),
-    { numRuns: 600 },
-  );
-});
+test.each([false, true])(
+  "a search finds what JavaScript does; repeated groups: %s",
+  async (repeats) => {
+    await fc.assert(
+      fc.property(patterns(repeats), fc.constantFrom("gu", "giu"), texts, (source, flags, text) => {
+        const found = matchesOf(
+          text,
+          new Regex(new RegExp(source, flags)).searcherIn(text, "first"),
+        );
+        expect(found).toEqual(matchesOf(text, nativeFinder(source, flags, text)));
+      }),
+      { numRuns: 600 },
+    );
+  },
+);

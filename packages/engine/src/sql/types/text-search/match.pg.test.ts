@@ -1,4 +1,4 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, test } from "vitest";
 import { oracleUrl, PostgresOracle } from "#testing/postgres-oracle.ts";
 import { BinaryReader } from "#sql/types/binary-reader.ts";
@@ -34,7 +34,9 @@ const documents = fc
 test.skipIf(oracleUrl === undefined)("documents match queries as in PostgreSQL", async () => {
   const oracle = await PostgresOracle.connect(oracleUrl ?? "");
   try {
-    for (const [document, text] of fc.sample(fc.tuple(documents, queries(3)), 1_000)) {
+    for (const [document, text] of await fc.sample(fc.tuple(documents, queries(3)), {
+      numRuns: 1_000,
+    })) {
       const [lexemes, query] = [parseLexemes(document), parseQuery(text)];
       if (query === undefined) continue;
       const isMatch = matches(lexemes, query);
@@ -61,7 +63,7 @@ test.skipIf(oracleUrl === undefined)("binary forms are PostgreSQL's", async () =
   try {
     for (const [document, text] of [
       ["é", ""],
-      ...fc.sample(fc.tuple(documents, queries(3)), 200),
+      ...(await fc.sample(fc.tuple(documents, queries(3)), { numRuns: 200 })),
     ]) {
       const [lexemes, query] = [parseLexemes(document ?? ""), parseQuery(text ?? "")];
       const vectorBytes = await sent("tsvector", document ?? "");
