@@ -2,16 +2,10 @@ import { defineConfig } from "vitest/config";
 
 /**
  * Tests of the engine that need a process of their own. The others share the modules of their worker: to load the engine for
- * each file would take a third of the time.
- *
- * - Some open real stores. An environment of lmdb that is left open, as after a failed write, hangs the process in which its
- *   memory is collected.
- * - One asks the parser's library for tokens, which fails once another test has made the parser run out of stack.
+ * each file would take a third of the time. These open real stores. An environment of lmdb that is left open, as after a
+ * failed write, hangs the process in which its memory is collected.
  */
-const isolated = [
-  "packages/engine/src/storage/{lmdb-store,packed-store,store}.test.ts",
-  "packages/engine/src/sql/parse/tokens.test.ts",
-];
+const isolated = ["packages/engine/src/storage/{lmdb-store,packed-store,store}.test.ts"];
 
 /** Whole nodes in the process of the test. They close their stores, so they can share workers among themselves. */
 const wholeNodes = [

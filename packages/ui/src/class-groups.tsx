@@ -17,6 +17,8 @@ const isLength = (value: string): boolean => /^\[[\d.]+(px|rem|em)\]$/.test(valu
 const isArbitrary = (value: string): boolean => value.startsWith("[");
 const isWidth = (value: string): boolean => /^\d+$/.test(value) || isLength(value);
 
+const clipping = ["overflow", "overflow-x", "overflow-y", "whitespace"];
+
 /** Groups that are one name with any value, such as `min-w-0`. */
 const byName = (names: string) => names.split(" ").map((name) => [name, [{ [name]: [any] }]]);
 
@@ -31,14 +33,16 @@ export const classGroups: Config<string, string> = {
   classGroups: {
     ...Object.fromEntries(
       byName(
-        "p px py pt pr pb pl m mx my mt mr mb ml size w h min-w min-h max-w max-h gap gap-x gap-y leading tracking items justify justify-items self align opacity z top right bottom left inset inset-x inset-y translate-x translate-y overflow overflow-x overflow-y cursor whitespace grid-cols grid-rows col-span duration basis order fill stroke animate col-start border-spacing content",
+        "p px py pt pr pb pl m mx my mt mr mb ml size w h min-w min-h max-w max-h gap gap-x gap-y leading tracking items justify justify-items self align opacity z top right bottom left inset inset-x inset-y translate-x translate-y overflow overflow-x overflow-y cursor whitespace grid-cols grid-rows col-span duration basis order fill stroke animate col-start border-spacing content place-items place-content",
       ),
     ),
     grow: ["grow", { grow: [any] }],
     shrink: ["shrink", { shrink: [any] }],
     underline: ["underline", "no-underline"],
     "text-transform": ["uppercase", "lowercase", "capitalize", "normal-case"],
-    "sr-only": ["sr-only", "not-sr-only"],
+    "sr-only": ["sr-only"],
+    "not-sr-only": ["not-sr-only"],
+    truncate: ["truncate"],
     display:
       "block contents flex grid hidden inline inline-block inline-flex inline-grid table".split(
         " ",
@@ -84,6 +88,14 @@ export const classGroups: Config<string, string> = {
     "inset-x": ["right", "left"],
     "inset-y": ["top", "bottom"],
     "font-size": ["leading"],
+    "place-items": ["items", "justify-items"],
+    "place-content": ["content", "justify"],
+    truncate: clipping,
+    "sr-only": [
+      ..."not-sr-only position size w h p px py pt pr pb pl m mx my mt mr mb ml".split(" "),
+      ...clipping,
+    ],
+    "not-sr-only": ["sr-only"],
     flex: ["basis", "grow", "shrink"],
     "border-w-x": ["border-w-r", "border-w-l"],
     "border-w-y": ["border-w-t", "border-w-b"],

@@ -126,6 +126,7 @@ export function treeJson(text: string): GrammarAnswer {
       const error = instance.getValue(result + 8, "i32");
       if (error !== 0) {
         const message = instance.UTF8ToString(instance.getValue(error, "i32"));
+        requireWithinLimits(message);
         const position = instance.getValue(error + 16, "i32");
         instance._wasm_free_parse_result(result);
         return { error: { message, position: position > 0 ? position : undefined } };
@@ -149,18 +150,22 @@ export function tokensJson(text: string): string | undefined {
   return grammar.use((instance) =>
     withText(instance, text, (pointer) => {
       const result = instance._wasm_scan(pointer);
-      const json = instance.UTF8ToString(result);
-      instance._wasm_free_string(result);
-      return json.startsWith("{") ? json.replaceAll(controlCharacter, jsonEscape) : undefined;
+      if (result === 0) throw outOfMemory();
+      const textAt = (offset: number) =>
+        instance.UTF8ToString(instance.getValue(result + offset, "i32"));
+      const hasFailed = instance.getValue(result, "i32") !== 0;
+      if (hasFailed) requireWithinLimits(textAt(4));
+      const json = hasFailed ? undefined : textAt(28);
+      instance._wasm_free_detailed_result(result);
+      return json;
     }),
   );
 }
 
-/** The scanner leaves most of them in the text of a token as they are, which is not JSON. */
-const controlCharacter = /[^ -\uffff]/g;
-
-function jsonEscape(character: string): string {
-  return JSON.stringify(character).slice(1, -1);
+/** The parser reports the end of its memory and of its own stack as it does a fault in the text. */
+function requireWithinLimits(message: string): void {
+  if (message === "out of memory") throw outOfMemory();
+  if (message === "stack depth limit exceeded") throw tooDeep();
 }
 
 /** After an exception the text is not freed: the instance goes as a whole. */
