@@ -1,31 +1,18 @@
 "use client";
 
-import { Button } from "@holo-fusion/ui/button";
-import { Tile } from "@holo-fusion/ui/tile";
-
-/** One page failed; the rest of the console goes on. */
-export default function PageError({
-  error,
-  reset,
-}: {
-  error: Error & { digest?: string };
-  reset: () => void;
-}) {
+/**
+ * The frame around the pages failed. Every page loads this file, and would load the shared components a second time
+ * with it, so it uses none.
+ */
+export default function FrameError({ error }: { error: Error & { digest?: string } }) {
   return (
-    <main className="m-auto max-w-[560px] p-8">
-      <Tile
-        state={{
-          kind: "error",
-          title: "This page could not be shown",
-          detail: "The console's server has the cause in its log. The cluster is not affected.",
-          ...(error.digest === undefined ? {} : { requestId: error.digest }),
-          retry: (
-            <Button size="small" onClick={reset}>
-              Try again
-            </Button>
-          ),
-        }}
-      />
+    <main role="alert" className="m-auto grid max-w-[560px] gap-3 p-8">
+      <h1 className="text-verdict font-semibold">The console could not be shown</h1>
+      <p className="text-ink-2">
+        Its server has the cause in its log
+        {error.digest === undefined ? "" : `, under ${error.digest}`}. The cluster is not affected.
+        Reload the page to try again.
+      </p>
     </main>
   );
 }
