@@ -1,5 +1,5 @@
 import { totalmem } from "node:os";
-import { getHeapStatistics, setFlagsFromString } from "node:v8";
+import { getHeapSpaceStatistics, getHeapStatistics, setFlagsFromString } from "node:v8";
 import { runInNewContext } from "node:vm";
 import type { Heap } from "#runtime/heap-watch.ts";
 
@@ -40,15 +40,31 @@ abstract class CollectedMemory implements Heap {
   }
 }
 
+/** Below this, no decision depends on the exact figure, which takes five times as long to get. */
+const roughFractionMax = 0.2;
+
+/** The old generation, in which whatever lives ends up. When that is full the process ends, however much room the young one has. */
 export class V8Heap extends CollectedMemory {
+  // V8 tells only the limit of both generations together. Unless the old one is given a size, the young one is a small part of it.
+  readonly #bytesMax =
+    oldSpaceBytesIn([process.env["NODE_OPTIONS"] ?? "", ...process.execArgv].join(" ")) ??
+    getHeapStatistics().heap_size_limit;
+
   get fraction(): number {
-    const {
-      used_heap_size: used,
-      total_heap_size: pages,
-      heap_size_limit: limit,
-    } = getHeapStatistics();
-    return Math.min(pages, pageWasteMax * used) / limit;
+    const { used_heap_size: used, total_heap_size: pages } = getHeapStatistics();
+    const rough = Math.min(pages, pageWasteMax * used) / this.#bytesMax;
+    if (rough <= roughFractionMax) return rough;
+    const young = getHeapSpaceStatistics().find(({ space_name }) => space_name === "new_space");
+    // What lies in the young generation may move over at any time. Its empty pages do not.
+    const oldPages = pages - (young?.space_size ?? 0) + (young?.space_used_size ?? 0);
+    return Math.min(oldPages, pageWasteMax * used) / this.#bytesMax;
   }
+}
+
+/** The size that the options of Node.js give the old generation. The last one counts. */
+export function oldSpaceBytesIn(options: string): number | undefined {
+  const given = [...options.matchAll(/--max[-_]old[-_]space[-_]size=(\d+)/g)].at(-1);
+  return Number(given?.[1]) * 2 ** 20 || undefined;
 }
 
 /** The bytes of buffers, which lie outside the heap. V8 sets them no limit, so the system would end the process. */
