@@ -4,6 +4,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { parseArgs } from "node:util";
 import { chromium, type Page } from "@playwright/test";
+import { endedAnyway } from "./interruption.ts";
 import { residentMb, sleep } from "./observe.ts";
 import { root } from "./process.ts";
 import { table } from "./statistics.ts";
@@ -39,38 +40,36 @@ export async function consoleMemory(args: readonly string[]): Promise<number> {
     process.stdout.write(usage);
     return 0;
   }
+  await using started = new AsyncDisposableStack();
   const folder = mkdtempSync(join(tmpdir(), "holo-bench-console-"));
+  started.defer(endedAnyway(() => rmSync(folder, { recursive: true, force: true })));
   const nodes = run("e2e/fake-admin.ts", [String(firstPort), "many", values.ranges]);
   const consoleProcess = run("apps/console/start.mjs", [], {
     HOLO_CONSOLE_NODES: [0, 1, 2, 3].map((node) => `127.0.0.1:${firstPort + node}`).join(","),
     HOLO_CONSOLE_DATA: folder,
     PORT: String(consolePort),
   });
+  for (const child of [nodes, consoleProcess]) started.defer(endedAnyway(() => stopped(child)));
   const browser = await chromium.launch({
     executablePath: process.env["HOLO_CHROMIUM"] ?? "/usr/bin/chromium-headless-shell",
     args: ["--no-sandbox", "--disable-gpu"],
   });
-  try {
-    await healthy();
-    const context = await browser.newContext();
-    context.setDefaultTimeout(180_000);
-    await createAdmin(await context.newPage());
-    for (const path of pages.slice(1)) await (await context.newPage()).goto(`${url}${path}`);
-    const rows: string[][] = [];
-    let highestMb = 0;
-    for (let minute = 0; minute <= Number(values.minutes); minute++) {
-      if (minute > 0) await sleep(60_000);
-      const mb = residentMb(consoleProcess.pid ?? 0);
-      highestMb = Math.max(highestMb, mb);
-      rows.push([String(minute), mb.toFixed(0)]);
-    }
-    console.log(table([["minute", "resident MB"], ...rows]));
-    return values.enforce && highestMb > residentMbMax ? 1 : 0;
-  } finally {
-    await browser.close();
-    await Promise.all([nodes, consoleProcess].map(stopped));
-    rmSync(folder, { recursive: true, force: true });
+  started.defer(() => browser.close());
+  await healthy();
+  const context = await browser.newContext();
+  context.setDefaultTimeout(180_000);
+  await createAdmin(await context.newPage());
+  for (const path of pages.slice(1)) await (await context.newPage()).goto(`${url}${path}`);
+  const rows: string[][] = [];
+  let highestMb = 0;
+  for (let minute = 0; minute <= Number(values.minutes); minute++) {
+    if (minute > 0) await sleep(60_000);
+    const mb = residentMb(consoleProcess.pid ?? 0);
+    highestMb = Math.max(highestMb, mb);
+    rows.push([String(minute), mb.toFixed(0)]);
   }
+  console.log(table([["minute", "resident MB"], ...rows]));
+  return values.enforce && highestMb > residentMbMax ? 1 : 0;
 }
 
 function run(
@@ -85,7 +84,7 @@ function run(
 }
 
 async function stopped(child: ChildProcess): Promise<void> {
-  if (child.exitCode !== null) return;
+  if (child.exitCode !== null || child.signalCode !== null) return;
   const ended = new Promise((resolve) => child.once("exit", resolve));
   child.kill("SIGTERM");
   await ended;
