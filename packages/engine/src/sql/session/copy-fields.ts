@@ -1,3 +1,4 @@
+import { detachedText } from "#base/detached-text.ts";
 import type { Steps } from "#base/steps.ts";
 import type { CopyFormat } from "#sql/bind/copy-format.ts";
 import { decodeText } from "#sql/types/utf8.ts";
@@ -48,9 +49,8 @@ class FieldText {
   }
 
   endStep(): void {
-    // Reading a character has V8 join the parts.
-    this.#last.charCodeAt(0);
-    this.#done += this.#last;
+    // The copy is in one piece. To read a character would join the parts too, but V8 drops a read whose result is not used.
+    this.#done += detachedText(this.#last);
     this.#last = "";
   }
 
