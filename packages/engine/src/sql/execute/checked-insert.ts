@@ -8,7 +8,7 @@ import type { Row } from "#sql/types/datum.ts";
 import { batchBytesMax } from "./batch-bytes.ts";
 import type { PlanCompiler } from "./compile-plan.ts";
 import type { Frame } from "./frame.ts";
-import type { IndexEntry } from "./index-entries.ts";
+import { IndexEntries, type IndexEntry } from "./index-entries.ts";
 import { KeyView, type KeyLockStrength } from "./key-view.ts";
 import { evaluateOne, type Compiled, type RowMaker } from "./operator.ts";
 import { changedColumnIds, hasKeyAmong, showsNothing } from "./row-change.ts";
@@ -64,6 +64,8 @@ export class CheckedInsert {
   /** The statement has one row at most. */
   readonly #isSingle: boolean;
   readonly #update: CompiledUpdate | undefined;
+  /** Proposed rows for which an index has no entry, and why. That is an error only if they are inserted. */
+  #unindexable: WeakMap<EncodedRow, SqlError> | undefined;
   /** A proposed row need not be one of the view unless it is inserted. */
   readonly checksViewsLast: boolean;
 
@@ -74,6 +76,32 @@ export class CheckedInsert {
     this.#update = compileUpdate(plan, compiler);
     this.checksViewsLast =
       plan.onConflict !== undefined && plan.checks.some(({ isOfView }) => isOfView === true);
+  }
+
+  /**
+   * For a row that could not be encoded: as much of it as finds its conflicts. Throws the error unless the row's values
+   * are the cause and ON CONFLICT may still keep it out.
+   */
+  async encodeForConflicts(row: Row, error: unknown, run: StatementRun): Promise<EncodedRow> {
+    if (this.#plan.onConflict === undefined || !isOfValues(error)) throw error;
+    const { codec } = this.#writer;
+    const key = codec.primaryKey(row);
+    const entries: IndexEntry[] = [];
+    try {
+      for (const one of codec.secondary) {
+        if (!one.index.unique || !this.#isArbiter(one.index.id)) continue;
+        const index = new IndexEntries(codec, [one]);
+        await index.prepare(row, run);
+        entries.push(...index.of(row, key, run));
+      }
+    } catch (again) {
+      // PostgreSQL too looks into one index after the other, and a conflict in an earlier one saves the row.
+      if (!isOfValues(again)) throw again;
+    }
+    const primary = { key, name: keyString(key), value: new Uint8Array() };
+    const encoded = { row, primary, entries, copies: [], terms: [] };
+    (this.#unindexable ??= new WeakMap()).set(encoded, error);
+    return encoded;
   }
 
   propose(rows: readonly EncodedRow[], run: StatementRun): ProposedRows {
@@ -99,6 +127,8 @@ export class CheckedInsert {
       if (pause !== undefined) await pause;
       const conflict = this.#findConflict(one, view);
       if (conflict === undefined) {
+        const failure = this.#unindexable?.get(one);
+        if (failure !== undefined) throw failure;
         if (this.checksViewsLast) await this.#writer.checkViews(one.row, frame);
         const writing = this.#writer.insert(one, view, run);
         if (writing !== undefined) await writing;
@@ -211,13 +241,16 @@ export class CheckedInsert {
   #findConflict(proposed: EncodedRow, view: KeyView): IndexEntry | "primary" | undefined {
     const { table, onConflict } = this.#plan;
     if (onConflict === undefined) return undefined;
-    const isArbiter = (indexId: number): boolean =>
-      onConflict.indexIds.length === 0 || onConflict.indexIds.includes(indexId);
-    if (isArbiter(table.primaryIndex.id) && view.has(proposed.primary)) return "primary";
+    if (this.#isArbiter(table.primaryIndex.id) && view.has(proposed.primary)) return "primary";
     for (const entry of proposed.entries) {
-      if (entry.isUnique && isArbiter(entry.codec.index.id) && view.has(entry)) return entry;
+      if (entry.isUnique && this.#isArbiter(entry.codec.index.id) && view.has(entry)) return entry;
     }
     return undefined;
+  }
+
+  #isArbiter(indexId: number): boolean {
+    const indexIds = this.#plan.onConflict?.indexIds;
+    return indexIds !== undefined && (indexIds.length === 0 || indexIds.includes(indexId));
   }
 
   /** Undefined when WHERE lets the existing row be. */
@@ -295,4 +328,9 @@ function secondChange(): SqlError {
       hint: "Ensure that no rows proposed for insertion within the same command have duplicate constrained values.",
     },
   );
+}
+
+/** Whether an expression has failed on its values, as by a division by zero or a cast. */
+function isOfValues(error: unknown): error is SqlError {
+  return error instanceof SqlError && error.code.startsWith("22");
 }

@@ -292,9 +292,15 @@ export class InsertOperator implements Operator {
     let pacedBytes = 0;
     place.isStored = false;
     for (const source of batch) {
-      const row = areChecked ? source : this.#checkedRow(source, frame);
-      const encoding = this.#writer.encode(row instanceof Promise ? await row : row, frame.run);
-      const one = encoding instanceof Promise ? await encoding : encoding;
+      const making = areChecked ? source : this.#checkedRow(source, frame);
+      const row = making instanceof Promise ? await making : making;
+      let one: EncodedRow;
+      try {
+        const encoding = this.#writer.encode(row, frame.run);
+        one = encoding instanceof Promise ? await encoding : encoding;
+      } catch (error) {
+        one = await this.#checkedInsert.encodeForConflicts(row, error, frame.run);
+      }
       encoded.push(one);
       place.number++;
       bytes += one.primary.value.length;
