@@ -10,7 +10,7 @@ export interface ClientTls {
 }
 
 /**
- * grpc-js sends the target's host as the server name of TLS, where an IP address is not allowed: Node.js 25 and later refuse to
+ * grpc-js sends the target's host as the server name of TLS, where an IP address is not allowed: Node.js refuses to
  * connect. Such targets are sent this name, which our servers do not look at.
  */
 const nameForAddresses = "holo-fusion.invalid";

@@ -84,7 +84,7 @@ export function keyOf(name: string): Buffer {
   return Buffer.from(name, "latin1");
 }
 
-/** Big-endian. V8 inlines no method of Buffer, so this takes a quarter of the time of `readUInt32BE`. Missing bytes count as 0. */
+/** Big-endian, from any bytes and not only a Buffer. Missing bytes count as 0. */
 export function uint32At(bytes: Uint8Array, at: number): number {
   const high = ((bytes[at] ?? 0) << 24) | ((bytes[at + 1] ?? 0) << 16);
   return (high | ((bytes[at + 2] ?? 0) << 8) | (bytes[at + 3] ?? 0)) >>> 0;
