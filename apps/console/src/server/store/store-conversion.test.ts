@@ -74,6 +74,7 @@ describe("a store of PostgreSQL 18", { timeout: 300_000 }, () => {
     const [, kept = "", ...others] = readdirSync(converted).toSorted();
     expect(others).toEqual([]);
     expect(log).toEqual([expect.stringContaining(join(converted, kept))]);
+    expect(statSync(join(converted, kept)).mode & 0o777).toBe(0o700);
     expect(hashesOf(join(converted, kept))).toEqual(hashesOf(join(goldenFolder(), "store")));
   });
 

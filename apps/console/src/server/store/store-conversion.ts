@@ -1,6 +1,6 @@
 /** PostgreSQL opens only the files of its own major version, so the rows of an older store are copied into a new one. */
 import "server-only";
-import { cpSync, existsSync, readFileSync, renameSync, rmSync } from "node:fs";
+import { chmodSync, cpSync, existsSync, readFileSync, renameSync, rmSync } from "node:fs";
 import { join } from "node:path";
 import type { PGlite } from "@electric-sql/pglite";
 import { readMigrationFiles } from "drizzle-orm/migrator";
@@ -42,6 +42,8 @@ export async function convertOldStore(
   const versionFile = join(folder, "PG_VERSION");
   if (!existsSync(versionFile) || readFileSync(versionFile, "utf8").trim() !== oldVersion) return;
 
+  // The first release left it readable for everybody, and it keeps its sessions and hashes of passwords.
+  chmodSync(folder, 0o700);
   let contents: Contents;
   try {
     contents = await readOldStore(folder);
