@@ -293,6 +293,28 @@ test("scans of parts keep only full blocks, and cut none that is kept", async ()
   expect([15, 20, 25].map(keptFrom)).toEqual([undefined, 10, undefined]);
 });
 
+test("kept blocks that a large write has overwritten do not cut a count into small ones", async () => {
+  const twins = await Twins.open(1, new MemoryTables(), { blockRowsMax: 10, runWritesMin: 8 });
+  const { blocks } = twins.store;
+  const sizesAt = (time: number, names: readonly string[]): readonly number[] => {
+    const sizes: number[] = [];
+    const [timestamp, extractor] = [at(time), textExtractor(names)];
+    for (let span: Span | undefined = { start: keyOf("k"), end: keyOf("l") }; span;) {
+      const request: BlockRequest = { span, timestamp, extractor, isCut: false };
+      const { block, rest } = blocks.find(request) ?? blocks.scan(request);
+      sizes.push(block.isKept === true ? -block.rowCount : block.rowCount);
+      span = rest;
+    }
+    return sizes.filter((size) => size !== 0);
+  };
+  twins.apply(rewritten(0, 200, "value"), true);
+  await twins.clock.run(twins.store.flush());
+  expect(sizesAt(1, ["values"])).toEqual(Array.from({ length: 20 }, () => 10));
+  twins.apply(rewritten(0, 180, "another"), true);
+  // The last two are still kept.
+  expect(sizesAt(2, [])).toEqual([80, 80, 20, -10, -10]);
+});
+
 test("a count notices each changed bit of a pack", async () => {
   const tables = new MemoryTables();
   const twins = await Twins.open(1, tables, { runWritesMin: 1 });

@@ -1,5 +1,5 @@
 import { assert } from "#base/assert.ts";
-import { keyAfter, keyString } from "#base/bytes.ts";
+import { keyAfter, keyOf, keyString } from "#base/bytes.ts";
 import type { Timestamp } from "#base/hlc.ts";
 import type { Span } from "#base/ids.ts";
 import { blockBytesMax, BlockCollector, countedBlocksMax } from "./block-collector.ts";
@@ -12,6 +12,7 @@ import type { Intents } from "./intents.ts";
 import {
   changedKeysMax,
   hasKeysIn,
+  isOverwritten,
   type KeptBlock,
   type KeptBlocks,
   type KeptColumn,
@@ -180,11 +181,20 @@ export class BlockScans {
     return { block: { rowCount, columns }, rest, uncertain };
   }
 
-  /** Where the next kept block begins behind the start of the span; undefined: there is none in it. */
+  /**
+   * Where the next kept block begins behind the start of the span; undefined: there is none in it. Blocks that a large write has
+   * overwritten are given up on the way, as far as one new block can reach. Otherwise each of them would end one.
+   */
   nextStart({ start, end }: Span): Uint8Array | undefined {
-    const bound = end === undefined ? undefined : keyString(end);
-    const next = this.#kept.nextStart(keyString(start), bound);
-    return next === undefined ? undefined : Buffer.from(next, "latin1");
+    const [name, bound] = [keyString(start), end === undefined ? undefined : keyString(end)];
+    const { layers } = this.#reader;
+    for (let givenUp = 0; ; givenUp++) {
+      const next = this.#kept.next(name, bound);
+      if (next === undefined) return undefined;
+      if (givenUp === countedBlocksMax || !layers.some((layer) => isOverwritten(next, layer)))
+        return keyOf(next.start);
+      this.#kept.giveUp(next);
+    }
   }
 
   /** For a block of versions and intents: what readers from `timestamp` on see as long as nobody writes there. */

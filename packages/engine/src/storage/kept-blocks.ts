@@ -86,12 +86,12 @@ export class KeptBlocks {
     return entry.block;
   }
 
-  /** Where the next block begins, if that is before the end. A new block must not reach into it. */
-  nextStart(after: string, end: string | undefined): string | undefined {
+  /** The next block, if it begins before the end. A new block must not reach into it. */
+  next(after: string, end: string | undefined): KeptBlock | undefined {
     const cursor = this.#blocks.from(after);
     while (cursor.next()) {
       if (cursor.key === after) continue;
-      return end === undefined || cursor.key < end ? cursor.key : undefined;
+      return end === undefined || cursor.key < end ? cursor.value.block : undefined;
     }
     return undefined;
   }
@@ -213,13 +213,21 @@ export function changedKeysMax(rowCount: number): number {
 export function addWritten(names: Set<string>, block: KeptBlock, layer: OverlayLayer): boolean {
   const { start, end, keys, rowCount } = block;
   if (!hasKeysIn(layer, start, end)) return true;
+  if (keys === undefined || isOverwritten(block, layer)) return false;
   const countMax = changedKeysMax(rowCount);
-  const [run] = layer.runsWithin(start, end);
-  if (keys === undefined || (run?.writes.count ?? 0) > countMax) return false;
   for (const cursor = layer.from(start); cursor.next() && cursor.key < end;) {
     if (names.add(cursor.key).size > countMax) return false;
   }
   return true;
+}
+
+/** Whether the layer's runs alone change more rows than the block can be patched for. It reads none of their keys. */
+export function isOverwritten(block: KeptBlock, layer: OverlayLayer): boolean {
+  let room = block.keys === undefined ? 0 : changedKeysMax(block.rowCount);
+  for (const { writes } of layer.runsWithin(block.start, block.end)) {
+    if ((room -= writes.count) < 0) return true;
+  }
+  return false;
 }
 
 /** Whether the layer has a version of any key from `start` up to `end`. */
