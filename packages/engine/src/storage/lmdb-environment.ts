@@ -1,4 +1,5 @@
-import { open, type Database, type RootDatabase } from "lmdb";
+import { constants } from "node:os";
+import { open, type Database, type RootDatabase, type RootDatabaseOptionsWithPath } from "lmdb";
 import { assert } from "#base/assert.ts";
 import {
   tableNames,
@@ -83,6 +84,22 @@ const valueEncoder = {
   decode: (bytes: Buffer, length: number): Buffer => valueView.of(bytes, 0, length),
 };
 
+const firstMapBytes = 64 * 2 ** 30;
+
+/**
+ * When the file outgrows its map, lmdb makes one of twice the size and keeps the old one. Each page is then faulted in again, and counts
+ * once more as resident. So the first map is large, which takes only addresses. It is not where those are limited (`ulimit -v`), nor
+ * on Windows, which would make the file that long.
+ */
+function openMapped(options: RootDatabaseOptionsWithPath): RootDatabase<Buffer, Uint8Array> {
+  try {
+    if (process.platform !== "win32") return open({ ...options, mapSize: firstMapBytes });
+  } catch (error) {
+    if ((error as { readonly code?: unknown }).code !== constants.errno.ENOMEM) throw error;
+  }
+  return open(options);
+}
+
 /** Sizes of an LMDB file. */
 export interface LmdbPages {
   /** Of the pages that hold something. */
@@ -110,7 +127,7 @@ export class LmdbEnvironment implements OrderedReader {
 
   constructor(path: string) {
     const format = { keyEncoder, encoder: valueEncoder } as const;
-    this.#root = open<Buffer, Uint8Array>({
+    this.#root = openMapped({
       ...format,
       path,
       noSubdir: true,

@@ -55,6 +55,16 @@ function countOf(reader: OrderedReader): number {
   return count;
 }
 
+test.runIf(fs.existsSync("/proc/self/maps"))("a store that grows stays in one map", async () => {
+  const disk = newDisk("mapped");
+  const store = await LmdbStore.open(disk, runtime);
+  for (let from = 0; from < 8_000; from += 2_000) await fill(store, from, from + 2_000, 1);
+  expect(countOf(store)).toBe(8_000);
+  const maps = fs.readFileSync("/proc/self/maps", "utf8").split("\n");
+  expect(maps.filter((line) => line.endsWith(`${disk.root}/store.mdb`))).toHaveLength(1);
+  await store.close();
+});
+
 test("a full disk refuses writes, changes nothing, and is full no longer than it is", async ({
   skip,
 }) => {

@@ -8,7 +8,7 @@ import { fileURLToPath } from "node:url";
 import pg from "pg";
 import { describe, expect, onTestFinished, test } from "vitest";
 
-// Only a real process has a limit of open files, and a standard error that can fail.
+// Only a real process has limits of open files and addresses, and a standard error that can fail.
 
 const program = fileURLToPath(
   new URL("../../../../../apps/node/bin/holo-fusion.mjs", import.meta.url),
@@ -70,6 +70,11 @@ async function expectWrites(client: pg.Client): Promise<void> {
 describe.runIf(existsSync("/proc/self/limits"))("a node goes on", { timeout: 90_000 }, () => {
   test("when its log lies on a full disk", async () => {
     await startNode("exec 2>/dev/full");
+    await expectWrites(await openSession());
+  });
+
+  test("when it may have fewer addresses than it would map for its store", async () => {
+    await startNode(`ulimit -v ${48 * 2 ** 20}`);
     await expectWrites(await openSession());
   });
 
