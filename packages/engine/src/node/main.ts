@@ -5,12 +5,13 @@ import { ClockError } from "#range/hlc-clock.ts";
 import { AddressInUse } from "#runtime/address-in-use.ts";
 import { FileDisk } from "#runtime/real/file-disk.ts";
 import { FolderInUse, lockFolder } from "#runtime/real/folder-lock.ts";
+import { glibcAllocator, trimWhenIdle } from "#runtime/real/freed-memory.ts";
 import { NodeSockets } from "#runtime/real/node-sockets.ts";
 import { pathOfStandardError } from "#runtime/real/log-path.ts";
 import { sessionsMax } from "#runtime/real/open-files.ts";
 import { PinoLog } from "#runtime/real/pino-log.ts";
 import { closeToOthers, isExposed } from "#runtime/real/permissions.ts";
-import { ProcessMeter } from "#runtime/real/process-meter.ts";
+import { cpuMicros, ProcessMeter } from "#runtime/real/process-meter.ts";
 import { PromMetrics } from "#runtime/real/prom-metrics.ts";
 import { fatalExitCode, realRuntime } from "#runtime/real/real-runtime.ts";
 import { DataFolderError, ReleaseMismatch } from "#storage/data-folder-error.ts";
@@ -134,6 +135,8 @@ async function run(program: Program, config: NodeConfig): Promise<void> {
     throw error;
   }
   if (isStopping) await stop(node, program);
+  const allocator = glibcAllocator();
+  if (allocator !== undefined) trimWhenIdle(runtime.clock, allocator, () => cpuMicros() / 1_000);
 }
 
 /** A signal came while the node was starting. */

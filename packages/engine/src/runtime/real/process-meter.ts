@@ -77,7 +77,7 @@ export function lateBeyond(seen: Pick<Histogram, "count" | "percentile">, turns:
   return lateTurns >= seen.count ? 0 : seen.percentile(100 * (1 - lateTurns / seen.count));
 }
 
-function cpuMicros(): number {
+export function cpuMicros(): number {
   const { user, system } = process.cpuUsage();
   return user + system;
 }
