@@ -15,6 +15,10 @@ setFlagsFromString("--no-allocation-site-pretenuring");
 // load makes little else, and would collect three times a second.
 setFlagsFromString("--heap-growing-percent=200");
 
+// A statement passes through hundreds of functions, many of which run only once for a round of commits. By V8's default of 3,000 they stay in
+// its middle tier for minutes, and updates take an eighth more processor time. Less than this slows the first seconds after a start.
+setFlagsFromString("--invocation-count-for-turbofan=700");
+
 // What a node writes is for its own user, as PostgreSQL has it.
 process.umask(0o077);
 
