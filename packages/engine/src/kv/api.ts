@@ -519,7 +519,8 @@ export interface KvTransaction {
    * later. Others may get them a moment afterwards.
    */
   savepoint(): KvSavepoint;
-  rollbackTo(savepoint: KvSavepoint): void;
+  /** False if it has stopped after dropping `writesMax` writes. It must then be called again before anything else. */
+  rollbackTo(savepoint: KvSavepoint, writesMax?: number): boolean;
   /** Gives up all later savepoints, or all, and with them the values that only those could bring back. */
   releaseAfter(savepoint: KvSavepoint | undefined): void;
 

@@ -397,11 +397,12 @@ export class Transaction implements KvTransaction {
     return { writes: this.#buffer.savepoint(), locks: this.#locks?.savepoint() ?? 0, watches };
   }
 
-  rollbackTo({ writes, locks, watches }: KvSavepoint): void {
+  rollbackTo({ writes, locks, watches }: KvSavepoint, writesMax?: number): boolean {
     assert(this.#state === "open", "the transaction is %", this.#state);
-    this.#buffer.rollbackTo(writes);
+    if (!this.#buffer.rollbackTo(writes, writesMax)) return false;
     this.#locks?.rollbackTo(locks);
     this.#snapshot.rollbackTo(watches);
+    return true;
   }
 
   releaseAfter(savepoint: KvSavepoint | undefined): void {

@@ -79,14 +79,16 @@ export class WriteBuffer implements WriteLayer {
     return this.#undo.length;
   }
 
-  rollbackTo(savepoint: number): void {
+  /** False if it has stopped after `writesMax`. */
+  rollbackTo(savepoint: number, writesMax = Infinity): boolean {
     const undo = this.#undo;
     assert(undo !== undefined && savepoint <= undo.length, "no such savepoint");
     this.#passing = undefined;
-    while (undo.length > savepoint) {
+    for (const left = Math.max(savepoint, undo.length - writesMax); undo.length > left;) {
       const last = undo.pop();
       if (last !== undefined) this.#replace(last.key, last.before);
     }
+    return undo.length === savepoint;
   }
 
   /** Nobody returns to a later savepoint than this one, so each key needs only its first record behind it. Undefined: to none. */

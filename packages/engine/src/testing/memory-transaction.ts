@@ -413,7 +413,7 @@ export class MemoryTransaction implements KvTransaction, LockOwner {
   /** Its log is all that it has, so it keeps it. */
   releaseAfter(): void {}
 
-  rollbackTo({ writes, locks, watches }: KvSavepoint): void {
+  rollbackTo({ writes, locks, watches }: KvSavepoint): true {
     this.#watched.push(...this.#watched.splice(watches).filter(({ isUndoable }) => !isUndoable));
     this.#kv.locks.undo(this, locks);
     this.#kept = this.#kept.filter((each) => each.writes <= writes);
@@ -423,6 +423,7 @@ export class MemoryTransaction implements KvTransaction, LockOwner {
       if (write.before === undefined) this.#buffer.delete(write.key);
       else this.#buffer.set(write.key, write.before);
     }
+    return true;
   }
 
   async commit(): Promise<CommitOutcome> {

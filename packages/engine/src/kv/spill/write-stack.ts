@@ -162,7 +162,8 @@ export class WriteStack {
     return (this.#lastSavepoint = this.#firstSavepoint + this.#top.savepoint());
   }
 
-  rollbackTo(savepoint: number): void {
+  /** False if it has stopped after `writesMax`. */
+  rollbackTo(savepoint: number, writesMax?: number): boolean {
     assert(this.#state === "open", "a rollback of a stack that is %", this.#state);
     this.#lastSavepoint = savepoint;
     if (savepoint < this.#firstSavepoint) {
@@ -174,7 +175,7 @@ export class WriteStack {
       this.#earlier = this.#earlier.slice(0, at);
       this.#setLayers(generation.layers);
     }
-    this.#top.rollbackTo(savepoint - this.#firstSavepoint);
+    return this.#top.rollbackTo(savepoint - this.#firstSavepoint, writesMax);
   }
 
   /** Nobody returns to a later savepoint than this one; undefined: to none. */

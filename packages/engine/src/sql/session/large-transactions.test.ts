@@ -2,7 +2,9 @@ import { afterEach, beforeEach, describe, expect, test, vi } from "vitest";
 import { SqlError } from "#base/errors.ts";
 import { catalogSpan, tableIdOf, tablePrefix, tablesSpan } from "#base/keys.ts";
 import type { KnobValues } from "#base/knobs.ts";
+import { stepLength } from "#base/steps.ts";
 import { Admission } from "#kv/admission/admission.ts";
+import { SortedWrites } from "#kv/sorted-writes.ts";
 import { CompactWrites } from "#kv/spill/compact-writes.ts";
 import { WriteStack } from "#kv/spill/write-stack.ts";
 import { WriteAhead } from "#kv/write-ahead.ts";
@@ -542,4 +544,36 @@ test("of more deferred checks than memory holds, those that fail at first still 
   expect(await query("COMMIT")).toContain("Key (id)=(7000) is still referenced");
   await query(`${load}; INSERT INTO parents VALUES (12000)`);
   expect(await query("COMMIT")).toBe("COMMIT");
+});
+
+test.each([
+  ["ROLLBACK TO", (changes: string) => `SAVEPOINT s; ${changes}; ROLLBACK TO s`],
+  [
+    "a handler",
+    (changes: string) =>
+      `DO $$ BEGIN ${changes}; PERFORM 1 / 0; EXCEPTION WHEN division_by_zero THEN NULL; END $$`,
+  ],
+])("others have their turn while %s takes many single writes back", async (_, undone) => {
+  const { cluster, query } = await open(1, { queryMemoryBytesMax: 2 ** 28 }, 1);
+  await query("CREATE TABLE t (id int PRIMARY KEY, v int)");
+  await query("BEGIN; INSERT INTO t SELECT g, 1 FROM generate_series(1, 500) g");
+  const changes = [1, 2, 3, 4, 5, 6].map(
+    (part) => `UPDATE t SET v = v + 1 WHERE id <= 500;
+      INSERT INTO t SELECT ${part * 1_000} - g, 7 FROM generate_series(0, 499) g`,
+  );
+  const drops = { inTurn: 0, inTurnMax: 0, all: 0 };
+  const drop = Reflect.get(SortedWrites.prototype, "delete");
+  vi.spyOn(SortedWrites.prototype, "delete").mockImplementation(function (this: SortedWrites, key) {
+    if (drops.inTurn++ === 0) cluster.node(1).running.runtime.clock.soon(() => (drops.inTurn = 0));
+    drops.inTurnMax = Math.max(drops.inTurnMax, drops.inTurn);
+    drops.all++;
+    return drop.call(this, key);
+  });
+  await query(undone(changes.join(";")));
+  expect(drops.all).toBe(3_000);
+  expect(drops.inTurnMax).toBeLessThanOrEqual(stepLength);
+  await query("COMMIT");
+  expect(await query("SELECT count(*), sum(v) FROM t")).toBe(
+    await query("SELECT 500 count, 500 sum"),
+  );
 });

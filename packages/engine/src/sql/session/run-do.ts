@@ -102,7 +102,7 @@ class BlockRun {
         conditions.some((one) => names(one, error)),
       );
       if (handler === undefined) throw error;
-      rollBackTo(state, savepoint);
+      await rollBackTo(state, savepoint);
       return this.#steps(handler.steps, error);
     }
   }

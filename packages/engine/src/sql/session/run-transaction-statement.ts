@@ -143,7 +143,7 @@ export async function runSavepointStatement(
   }
   transaction.savepoints.length = at + 1;
   await state.closePortals(savepoint.portals);
-  rollBackTo(state, savepoint);
+  await rollBackTo(state, savepoint);
   transaction.isFailed = false;
   return "ROLLBACK";
 }

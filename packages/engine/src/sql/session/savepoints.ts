@@ -1,3 +1,4 @@
+import { stepLength } from "#base/steps.ts";
 import type { SessionState } from "./session-state.ts";
 import type { Savepoint } from "./sql-transaction.ts";
 
@@ -19,9 +20,11 @@ export function takeSavepoint(state: SessionState, name: string): Savepoint {
   };
 }
 
-export function rollBackTo(state: SessionState, savepoint: Savepoint): void {
+/** Others get their turn while many writes are dropped. A cancel does not end that, since half a rollback is no state to stay in. */
+export async function rollBackTo(state: SessionState, savepoint: Savepoint): Promise<void> {
   const transaction = state.requireTransaction();
-  transaction.kv.rollbackTo(savepoint.kv);
+  while (!transaction.kv.rollbackTo(savepoint.kv, stepLength))
+    await state.engine.runtime.clock.yield();
   transaction.catalog.rollbackTo(savepoint.catalog);
   state.sequences.afterRollback({ transaction: transaction.kv, catalog: transaction.catalog });
   state.settings.rollbackTo(savepoint.settings);
