@@ -15,6 +15,7 @@ const groups = {
     "sql/types/call-size.ts": { quickSizeMin: 1, quickSizeMax: 1 },
     "sql/types/characters.ts": { pieceLength: 4 },
     "sql/types/chunked-list.ts": { partLength: 2 },
+    "sql/types/builtin/list-forms.ts": { wholeKeyBytesMax: 16 },
     "sql/types/datum-parcel.ts": { longValueMin: 4 },
     "sql/types/domain-parts.ts": { sizeMax: 2 },
     "sql/types/find-part.ts": { nativePartMax: 1 },

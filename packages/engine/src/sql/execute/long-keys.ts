@@ -2,6 +2,7 @@ import type { Steps } from "#base/steps.ts";
 import type { Expression } from "#sql/bind/expression.ts";
 import type { AggregatePlan } from "#sql/bind/query-plan.ts";
 import { SqlArray, type Datum, type Row } from "#sql/types/datum.ts";
+import { partsOf } from "#sql/types/nested-steps.ts";
 import { decodedItemsMax, itemsInSteps } from "#sql/types/stored-array.ts";
 import { getType } from "#sql/types/type.ts";
 import type { Blocks, SelectedRows } from "./columns/block.ts";
@@ -120,7 +121,7 @@ function mayHaveLong(column: Column, { rows, count }: Selection): boolean {
 }
 
 function isLong(value: Datum | undefined): boolean {
-  return value instanceof SqlArray && value.itemCount > decodedItemsMax;
+  return value instanceof SqlArray && partsOf(value, decodedItemsMax) > decodedItemsMax;
 }
 
 function* prepare(values: readonly Datum[], { typeOid, use }: KeyColumn): Steps<void> {

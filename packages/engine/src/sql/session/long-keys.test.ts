@@ -3,11 +3,12 @@ import { sortSteps, sortStepsByNumber } from "#base/sort-steps.ts";
 import { SimClock } from "#runtime/sim/sim-clock.ts";
 import { simRuntime } from "#runtime/sim/sim-runtime.ts";
 import { RowTable } from "#sql/execute/row-table.ts";
+import { ListKey } from "#sql/types/builtin/list-forms.ts";
 import { MemoryKv } from "#testing/memory-kv.ts";
 import { SqlClient, runText } from "#testing/sql-client.ts";
 import type { Session } from "./protocol.ts";
 
-/** Only the search for a long key in a hash table takes time: 5 ms. */
+/** Only work on a long key takes time: 5 ms. */
 class SearchClock extends SimClock {
   searches = 0;
   searchesInTurnMax = 0;
@@ -89,3 +90,36 @@ test.each([1, 2, 7])(
     }
   },
 );
+
+test("arrays of a few long items are hashed in steps, and told apart by every byte", async () => {
+  const add = Reflect.get(ListKey.prototype, "add");
+  const added = vi.spyOn(ListKey.prototype, "add").mockImplementation(function (
+    this: ListKey,
+    part,
+  ) {
+    if (typeof part === "string" && part.length > 20_000) clock.search();
+    return add.call(this, part);
+  });
+  await clock.yield();
+  clock.searchesInTurnMax = 0;
+  const { error, results } = await runText(
+    session,
+    `SELECT count(*), count(DISTINCT list) FROM (
+      SELECT array_fill(repeat('x', 70000), '{9}') || (g % 3)::text FROM generate_series(1, 6) g
+      UNION ALL SELECT (g % 2)::text || array_fill(repeat('x', 70000), '{9}') FROM generate_series(1, 4) g
+    ) lists (list)`,
+  );
+  added.mockRestore();
+  expect(error).toBeUndefined();
+  expect(results[0]?.rows).toEqual([["10", "5"]]);
+  expect(clock.searchesInTurnMax).toBe(1);
+});
+
+test("long rows are equal in a hash table exactly where their fields are", async () => {
+  const { results } = await runText(
+    session,
+    `SELECT count(*) FROM (
+      SELECT DISTINCT ROW(repeat('x', 70000), (g % 2)::numeric * 1.0 ^ (g % 3), nullif(g % 3, 0)) FROM generate_series(1, 12) g) r`,
+  );
+  expect(results[0]?.rows).toEqual([["6"]]);
+});

@@ -19,7 +19,7 @@ import type {
   TypeOrder,
 } from "#sql/types/sql-type.ts";
 import { arrayCodec, itemsInSteps } from "#sql/types/stored-array.ts";
-import { compareLists, keyIn, readField, writeField, writeKeyParts } from "./list-forms.ts";
+import { compareLists, ListKey, readField, writeField } from "./list-forms.ts";
 import { plainArray } from "./plain-array.ts";
 
 /** Items first, then number of dimensions, then their bounds. */
@@ -49,31 +49,33 @@ export function arrayOrder(element: TypeOrder<Datum>): TypeOrder<SqlArray> {
 const keptKeyItemsMin = 256;
 
 export function arrayHash(element: TypeHash<Datum>): TypeHash<SqlArray> {
-  const hashAt = (): TypeHash<Datum> => element;
   const keptKeys = new WeakMap<SqlArray, string>();
-  const begin = ({ dimensions, itemCount }: SqlArray): ByteWriter => {
-    const writer = new ByteWriter(64 + 9 * itemCount).varint(dimensions.length);
-    for (const { length, lowerBound } of dimensions) writer.varint(length).signedVarint(lowerBound);
-    return writer;
+  const partOf = (item: Datum) => (item === null ? null : element.key(item));
+  const begin = ({ dimensions, itemCount }: SqlArray): ListKey => {
+    const key = new ListKey(64 + 9 * itemCount);
+    key.writer.varint(dimensions.length);
+    for (const { length, lowerBound } of dimensions)
+      key.writer.varint(length).signedVarint(lowerBound);
+    return key;
   };
   return {
     key: (array) => {
-      const isKept = array.itemCount >= keptKeyItemsMin;
-      const known = isKept ? keptKeys.get(array) : undefined;
+      const known = keptKeys.get(array);
       if (known !== undefined) return known;
-      const key = keyIn(writeKeyParts(begin(array), array.items, hashAt));
-      if (isKept) keptKeys.set(array, key);
-      return key;
+      const key = begin(array);
+      for (const item of array.items) key.add(partOf(item));
+      const made = key.finish();
+      if (key.isLong || array.itemCount >= keptKeyItemsMin) keptKeys.set(array, made);
+      return made;
     },
     *keepKey(array) {
       if (keptKeys.has(array)) return;
       const items = yield* itemsInSteps(array);
-      const writer = begin(array);
-      for (let at = 0; at < items.length; at += stepLength) {
-        writeKeyParts(writer, items.slice(at, at + stepLength), hashAt);
-        yield;
+      const key = begin(array);
+      for (let at = 0; at < items.length; at++) {
+        if (key.add(partOf(items[at] ?? null)) || at % stepLength === 0) yield;
       }
-      keptKeys.set(array, keyIn(writer));
+      keptKeys.set(array, key.finish());
     },
   };
 }

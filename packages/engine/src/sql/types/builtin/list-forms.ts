@@ -1,3 +1,4 @@
+import { createHash, type Hash } from "node:crypto";
 import { ByteReader } from "#base/byte-reader.ts";
 import { ByteWriter } from "#base/byte-writer.ts";
 import { numberOf } from "#base/int64.ts";
@@ -34,35 +35,59 @@ export function compareLists(
 
 const partTags = { null: 0, string: 1, number: 2, bigint: 3, boolean: 4, nan: 5 } as const;
 
-/** It has a character for each byte. */
-export function listKey(
-  items: readonly Datum[],
-  hashAt: (index: number) => TypeHash<Datum>,
-): string {
-  return keyIn(writeKeyParts(new ByteWriter(), items, hashAt));
-}
+/** A longer key is replaced by its digest, which no key begins like. */
+const wholeKeyBytesMax = 65_536;
+const digestMark = "\xff";
 
-export function keyIn(writer: ByteWriter): string {
-  return new ByteReader(writer.view()).latin1(writer.length);
-}
+/**
+ * Makes the hash key of a list, item by item. Each item says its kind and has an end, so no two lists share a key. A long one is
+ * its SHA-256: hash tables would otherwise keep, hash and compare megabytes in one go.
+ */
+export class ListKey {
+  readonly writer: ByteWriter;
+  #digest: Hash | undefined;
 
-/** Each item says its kind and has an end, so no two lists share a key. */
-export function writeKeyParts(
-  writer: ByteWriter,
-  items: readonly Datum[],
-  hashAt: (index: number) => TypeHash<Datum>,
-): ByteWriter {
-  for (let index = 0; index < items.length; index++) {
-    const item = items[index] ?? null;
-    const part = item === null ? null : hashAt(index).key(item);
+  constructor(bytesExpected = 128) {
+    this.writer = new ByteWriter(Math.min(bytesExpected, wholeKeyBytesMax));
+  }
+
+  get isLong(): boolean {
+    return this.#digest !== undefined;
+  }
+
+  /** Takes the key of the next item, or null. True if that has been enough for one step. */
+  add(part: ReturnType<TypeHash<Datum>["key"]> | null): boolean {
+    const { writer } = this;
     if (part === null) writer.u8(partTags.null);
     else if (typeof part === "string") writer.u8(partTags.string).string(part);
     else if (typeof part === "boolean") writer.u8(partTags.boolean).boolean(part);
     else if (typeof part === "bigint") writeBigintPart(writer, part);
     else if (Number.isNaN(part)) writer.u8(partTags.nan);
     else writer.u8(partTags.number).f64(part === 0 ? 0 : part);
+    if (writer.length <= wholeKeyBytesMax) return false;
+    (this.#digest ??= createHash("sha256")).update(writer.view());
+    writer.reset();
+    return true;
   }
-  return writer;
+
+  /** It has a character for each byte. */
+  finish(): string {
+    const bytes = this.writer.view();
+    if (this.#digest === undefined) return new ByteReader(bytes).latin1(bytes.length);
+    return digestMark + this.#digest.update(bytes).digest("binary");
+  }
+}
+
+export function listKey(
+  items: readonly Datum[],
+  hashAt: (index: number) => TypeHash<Datum>,
+): string {
+  const key = new ListKey();
+  for (let index = 0; index < items.length; index++) {
+    const item = items[index] ?? null;
+    key.add(item === null ? null : hashAt(index).key(item));
+  }
+  return key.finish();
 }
 
 function writeBigintPart(writer: ByteWriter, part: bigint): void {
