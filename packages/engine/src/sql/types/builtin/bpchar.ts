@@ -5,9 +5,13 @@ import { comparePaddedText, trimTrailingSpaces } from "#sql/types/text-order.ts"
 import { lengthModifier } from "./length-modifier.ts";
 import { asWritten, textBinary, textCodec } from "./string-forms.ts";
 
+/** `repeat` makes a tree of strings, which takes three times as long to store as a part of this flat one. */
+const spaces = Buffer.alloc(1_024, " ").toString("latin1");
+
 function padText(text: string, length: number): string {
   const missing = length - characterCount(text);
-  return missing > 0 ? text + " ".repeat(missing) : text;
+  if (missing <= 0) return text;
+  return text + (missing > spaces.length ? " ".repeat(missing) : spaces.slice(0, missing));
 }
 
 /** char(n): padded with spaces, which do not count. */
