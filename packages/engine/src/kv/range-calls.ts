@@ -158,7 +158,7 @@ export class RangeCalls {
     { payload, decides }: { readonly payload: Pieces; readonly decides: boolean },
     options: CallOptions,
   ): Promise<RangeResponse | CallProblem> {
-    const { calls, hlc } = this.#options;
+    const { calls, hlc, runtime } = this.#options;
     let bytes: Uint8Array;
     try {
       bytes = await calls.call(target.nodeId, executeMethod, payload, options);
@@ -173,6 +173,7 @@ export class RangeCalls {
       throw error;
     }
     target.answered(flight);
+    runtime.loop.noteReply();
     const { clock, response, closed } = decodeResponse(bytes);
     if (hlc.receive(clock) || (await this.#receiveLate(clock, options.signal)))
       return closed === undefined ? response : Object.assign(response, { closed });

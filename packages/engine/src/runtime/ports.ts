@@ -34,6 +34,9 @@ export interface LoopShare {
   /** Of short requests, from clients and for the statements of peers. */
   readonly answerCount: number;
   countAnswer(): void;
+  /** When a peer's reply was last read. Whatever runs now has not held the loop from before then. */
+  readonly repliedAtMs: number;
+  noteReply(): void;
   /** Work in slices has found that such answers were given beside it. For a while, the loop is shared then. `isLong`: it has taken many slices. */
   noteOverlap(isLong: boolean): void;
   isSharedAt(monotonicMs: number): boolean;

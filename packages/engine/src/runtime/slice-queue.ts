@@ -23,6 +23,7 @@ export class SliceQueue implements LoopShare {
   #quietTurnsLeft = 0;
   #answerCount = 0;
   #sharedUntilMs = -Infinity;
+  #repliedAtMs = -Infinity;
 
   /** `onLongOverlap` is called again and again while requests are answered beside long work. */
   constructor(clock: Pick<Clock, "monotonicMs" | "soon">, onLongOverlap?: () => void) {
@@ -37,6 +38,14 @@ export class SliceQueue implements LoopShare {
   countAnswer(): void {
     this.#answerCount++;
     this.#quietTurnsLeft = quietTurnsMax;
+  }
+
+  get repliedAtMs(): number {
+    return this.#repliedAtMs;
+  }
+
+  noteReply(): void {
+    this.#repliedAtMs = this.#clock.monotonicMs();
   }
 
   noteOverlap(isLong: boolean): void {

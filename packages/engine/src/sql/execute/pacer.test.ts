@@ -85,3 +85,24 @@ test("the node hears of a statement beside answers only once it is long", async 
   expect(await callsAfter(30, false)).toBe(0);
   expect(await callsAfter(3, true)).toBe(1);
 });
+
+test("the first waits for other nodes use up no slice, but the work behind them does", async () => {
+  const runtime = simRuntime(1);
+  const { clock, loop } = runtime;
+  const { signal } = new AbortController();
+  const pausesAfter = async (pacer: Pacer, workedMs: number) => {
+    await clock.time.runFor(20);
+    loop.noteReply();
+    await clock.time.runFor(workedMs);
+    const pause = pacer.pace();
+    await clock.run(Promise.resolve(pause));
+    return pause !== undefined;
+  };
+  const pacer = new Pacer(runtime, () => signal, place);
+  const pauses: boolean[] = [];
+  for (const workedMs of [1, 3, 1, 1, 1, 1, 1, 1, 1])
+    pauses.push(await pausesAfter(pacer, workedMs));
+  expect(pauses.flatMap((hasPaused, at) => (hasPaused ? at : []))).toEqual([1, 8]);
+  const background = new Pacer(runtime, () => signal, { ...place, isBackground: true });
+  expect(await pausesAfter(background, 0)).toBe(true);
+});

@@ -20,6 +20,8 @@ const answerTurns = 3;
 const longMs = 50;
 /** A statement that gives way rests for so many times its work. A slice may have waited for the client, so there is a limit. */
 const rests = { factor: 2, msMax: 10 } as const;
+/** So many waits for other nodes leave a statement a short one. */
+const shortWaitsMax = 8;
 const largeValueTicks = ticksOfSize(2 ** 20);
 
 /** The statement's place among others, as far as it matters while it runs. */
@@ -63,6 +65,7 @@ export class Pacer {
   #sliceStartMs: number;
   #sliceMs = sliceMs;
   #workedMs = 0;
+  #shortWaitsLeft = shortWaitsMax;
   /** The node's, when this slice began. */
   #answerCount: number;
   /** From one look at the clock to the next, and what is left of them. */
@@ -101,9 +104,24 @@ export class Pacer {
   /** Undefined when there is nothing to wait for: `const pause = pacer.pace(); if (pause) await pause`. */
   pace(): Promise<void> | undefined {
     this.#signal().throwIfAborted();
-    const workedMs = this.#clock.monotonicMs() - this.#sliceStartMs;
-    if (workedMs < (this.place.sliceMs ?? this.#sliceMs)) return undefined;
-    return (this.#pause ??= this.#endSlice(workedMs));
+    const nowMs = this.#clock.monotonicMs();
+    const lengthMs = this.place.sliceMs ?? this.#sliceMs;
+    if (nowMs - this.#sliceStartMs < lengthMs) return undefined;
+    this.#leaveOutWait();
+    const workedMs = nowMs - this.#sliceStartMs;
+    return workedMs < lengthMs ? undefined : (this.#pause ??= this.#endSlice(workedMs));
+  }
+
+  /**
+   * A reply from another node may take longer than a slice. If that counted as work, a short query would pause and queue with the long ones,
+   * and most of all on a busy node. Background statements do rest for what other nodes have done for them.
+   */
+  #leaveOutWait(): void {
+    const { repliedAtMs } = this.#loop;
+    if (repliedAtMs <= this.#sliceStartMs || this.#shortWaitsLeft === 0 || this.place.isBackground)
+      return;
+    this.#shortWaitsLeft--;
+    this.#sliceStartMs = repliedAtMs;
   }
 
   #endSlice(workedMs: number): Promise<void> {
