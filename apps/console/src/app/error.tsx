@@ -9,9 +9,10 @@ export default function FrameError({ error }: { error: Error & { digest?: string
     <main role="alert" className="m-auto grid max-w-[560px] gap-3 p-8">
       <h1 className="text-verdict font-semibold">The console could not be shown</h1>
       <p className="text-ink-2">
-        Its server has the cause in its log
-        {error.digest === undefined ? "" : `, under ${error.digest}`}. The cluster is not affected.
-        Reload the page to try again.
+        {error.digest === undefined
+          ? "It failed in this browser, whose developer tools show the cause"
+          : `Its server has the cause in its log, under ${error.digest}`}
+        . The cluster is not affected. Reload the page to try again.
       </p>
     </main>
   );

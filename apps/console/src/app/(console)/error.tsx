@@ -17,7 +17,11 @@ export default function PageError({
         state={{
           kind: "error",
           title: "This page could not be shown",
-          detail: "The console's server has the cause in its log. The cluster is not affected.",
+          detail: `${
+            error.digest === undefined
+              ? "It failed in this browser, whose developer tools show the cause."
+              : "The console's server has the cause in its log."
+          } The cluster is not affected.`,
           ...(error.digest === undefined ? {} : { requestId: error.digest }),
           retry: (
             <Button size="small" onClick={reset}>
