@@ -10,7 +10,7 @@ export interface Allocator {
   trim(): void;
 }
 
-const periodMs = 5_000;
+const periodMs = 10_000;
 /** Share of one core. A process that uses more would soon need the memory again, and has clients who would feel the pause. */
 const idleCpuFraction = 0.1;
 const gainBytesMin = 24 * 2 ** 20;
