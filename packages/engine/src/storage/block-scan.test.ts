@@ -296,7 +296,7 @@ test("scans of parts keep only full blocks, and cut none that is kept", async ()
 test("kept blocks that a large write has overwritten do not cut a count into small ones", async () => {
   const twins = await Twins.open(1, new MemoryTables(), { blockRowsMax: 10, runWritesMin: 8 });
   const { blocks } = twins.store;
-  const sizesAt = (time: number, names: readonly string[]): readonly number[] => {
+  const sizesAt = (time: number, names: readonly "values"[]): readonly number[] => {
     const sizes: number[] = [];
     const [timestamp, extractor] = [at(time), textExtractor(names)];
     for (let span: Span | undefined = { start: keyOf("k"), end: keyOf("l") }; span;) {
