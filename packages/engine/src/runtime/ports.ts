@@ -84,8 +84,6 @@ export interface DiskSpace {
 export interface Disk {
   /** The path of the tree, for engines that open files themselves (LMDB). */
   readonly root: string;
-  /** They may map so much of a file before it is that long, which takes only addresses. */
-  readonly mapAheadBytes?: number | undefined;
   open(path: string, mode: "create" | "existing"): Promise<DiskFile>;
   /** Names in a directory, sorted; empty when it does not exist. */
   list(directory: string): Promise<readonly string[]>;

@@ -1,6 +1,5 @@
 import { compareBytes, keyAfter } from "#base/bytes.ts";
 import { SqlError } from "#base/errors.ts";
-import type { Disk } from "#runtime/ports.ts";
 import { LmdbEnvironment } from "./lmdb-environment.ts";
 import { tableNames, type OrderedBatch, type OrderedReader } from "./ordered-store.ts";
 
@@ -26,8 +25,8 @@ export class LmdbCopy {
   #key: Uint8Array = firstKey;
   #failure: Error | undefined;
 
-  constructor(disk: Disk, name: string) {
-    this.environment = new LmdbEnvironment(disk, name);
+  constructor(path: string) {
+    this.environment = new LmdbEnvironment(path);
   }
 
   get isComplete(): boolean {

@@ -1,6 +1,5 @@
 import { open, type Database, type RootDatabase, type RootDatabaseOptionsWithPath } from "lmdb";
 import { assert } from "#base/assert.ts";
-import type { Disk } from "#runtime/ports.ts";
 import {
   tableNames,
   type OrderedBatch,
@@ -84,20 +83,19 @@ const valueEncoder = {
   decode: (bytes: Buffer, length: number): Buffer => valueView.of(bytes, 0, length),
 };
 
+const firstMapBytes = 64 * 2 ** 30;
+
 /**
  * When the file outgrows its map, lmdb makes one of twice the size and keeps the old one. Each page is then faulted in again, and counts
- * once more as resident. So the first map is as large as the disk allows.
+ * once more as resident. So the first map is large, which takes only addresses.
  */
-function openMapped(
-  options: RootDatabaseOptionsWithPath,
-  mapSize: number | undefined,
-): RootDatabase<Buffer, Uint8Array> {
+function openMapped(options: RootDatabaseOptionsWithPath): RootDatabase<Buffer, Uint8Array> {
   try {
-    if (mapSize !== undefined) return open({ ...options, mapSize });
+    return open({ ...options, mapSize: firstMapBytes });
   } catch {
-    // The process may have fewer addresses (`ulimit -v`). Any other failure comes again below.
+    // The process may have fewer addresses (`ulimit -v`). Any other failure comes again.
+    return open(options);
   }
-  return open(options);
 }
 
 /** Sizes of an LMDB file. */
@@ -125,22 +123,19 @@ export class LmdbEnvironment implements OrderedReader {
   #status = 0;
   #onFailure: (status: number) => void = () => {};
 
-  constructor(disk: Disk, name: string) {
+  constructor(path: string) {
     const format = { keyEncoder, encoder: valueEncoder } as const;
-    this.#root = openMapped(
-      {
-        ...format,
-        path: `${disk.root}/${name}`,
-        noSubdir: true,
-        // Commits are durable; with it they would be visible first.
-        overlappingSync: false,
-        // Otherwise lmdb creates a promise for each turn that nobody can catch, and rejects it when a commit
-        // fails.
-        eventTurnBatching: false,
-        maxDbs: tableNames.length + 1,
-      },
-      disk.mapAheadBytes,
-    ) as unknown as Root;
+    this.#root = openMapped({
+      ...format,
+      path,
+      noSubdir: true,
+      // Commits are durable; with it they would be visible first.
+      overlappingSync: false,
+      // Otherwise lmdb creates a promise for each turn that nobody can catch, and rejects it when a commit
+      // fails.
+      eventTurnBatching: false,
+      maxDbs: tableNames.length + 1,
+    }) as unknown as Root;
     this.#tables = Object.fromEntries(
       tableNames.map((name) => [name, this.#root.openDB<Buffer, Uint8Array>({ ...format, name })]),
     ) as unknown as Record<TableName, Table>;

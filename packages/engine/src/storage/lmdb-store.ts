@@ -54,7 +54,7 @@ export class LmdbStore implements OrderedStore {
     const path = `${disk.root}/${storeFileName}`;
     let environment: LmdbEnvironment;
     try {
-      environment = new LmdbEnvironment(disk, storeFileName);
+      environment = new LmdbEnvironment(path);
     } catch (error) {
       const reason = error instanceof Error ? error.message : String(error);
       throw new DataFolderError(`${path} cannot be opened: ${reason}`, { cause: error });
@@ -121,7 +121,7 @@ export class LmdbStore implements OrderedStore {
     }
     await this.#removeCopy();
     // Under a name of its own, by which the lock file goes; that of the old one is in use.
-    const copy = new LmdbCopy(disk, copyName);
+    const copy = new LmdbCopy(`${disk.root}/${copyName}`);
     this.#copy = copy;
     try {
       while (!copy.isComplete) await this.#inTurn(() => copy.copySlice(this.#environment));

@@ -11,8 +11,6 @@ const zeros = new Uint8Array(1024 * 1024);
  */
 export class FileDisk implements Disk {
   readonly root: string;
-  /** On Windows, lmdb makes a file as long as its map. */
-  readonly mapAheadBytes = process.platform === "win32" ? undefined : 64 * 2 ** 30;
 
   constructor(root: string) {
     this.root = path.resolve(root);
