@@ -1,4 +1,4 @@
-import { readFileSync } from "node:fs";
+import { openSync, readSync } from "node:fs";
 import { getHeapStatistics } from "node:v8";
 import type { Cancel, Clock } from "#runtime/ports.ts";
 
@@ -41,9 +41,9 @@ export function glibcAllocator(): Allocator | undefined {
     const { functions } = loadFfi().dlopen(null, {
       malloc_trim: { arguments: ["u64"], return: "i32" },
     });
-    // It throws where /proc is not mounted.
-    slackBytes();
-    return { slackBytes, trim: () => void functions.malloc_trim(0n) };
+    // It stays open: a node that has run out of files must not end for this.
+    const status = openSync("/proc/self/status", "r");
+    return { slackBytes: () => slackBytes(status), trim: () => void functions.malloc_trim(0n) };
   } catch {
     return undefined;
   }
@@ -60,8 +60,10 @@ function loadFfi() {
   }
 }
 
-function slackBytes(): number {
-  const ownKb = /^RssAnon:\s+(\d+) kB/m.exec(readFileSync("/proc/self/status", "latin1"))?.[1];
+function slackBytes(status: number): number {
+  const bytes = Buffer.allocUnsafe(4_096);
+  const text = bytes.toString("latin1", 0, readSync(status, bytes, { position: 0 }));
+  const ownKb = /^RssAnon:\s+(\d+) kB/m.exec(text)?.[1];
   const { total_physical_size: heapBytes, external_memory: bufferBytes } = getHeapStatistics();
   return Number(ownKb ?? 0) * 1024 - heapBytes - bufferBytes;
 }
