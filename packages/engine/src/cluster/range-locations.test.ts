@@ -194,3 +194,18 @@ test("the spread is whole only without gaps, and has the fewest voters of any ra
   expect(learn(2, [10, 20], 2, 2)).toEqual([true, 2]);
   expect(learn(3, [20, 30], 2, 3)).toEqual([false, 2]);
 });
+
+test("among hundreds of ranges that are often looked for, a merge and a forgotten one count at once", () => {
+  const locations = new RangeLocations(1_000);
+  const places = Array.from({ length: 200 }, (_, place) => placesMax + 1 + place);
+  for (const place of places) locations.learn(descriptor(place, [place, place + 1], 1), 1);
+  const holders = () => places.map((place) => locations.holding(at(place))?.descriptor.rangeId);
+  expect(holders()).toEqual(places);
+
+  locations.learn(descriptor(100, [100, 102], 2), 2);
+  const merged = places.map((place) => (place === 101 ? 100 : place));
+  expect([holders(), holders()]).toEqual([merged, merged]);
+
+  locations.forget(50);
+  expect(holders()).toEqual(merged.map((id) => (id === 50 ? undefined : id)));
+});

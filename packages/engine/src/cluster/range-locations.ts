@@ -1,4 +1,5 @@
 import { compareBytes, keyString } from "#base/bytes.ts";
+import { FlatSpans, type SpanEntry } from "#base/flat-spans.ts";
 import type { NodeId, RangeId } from "#base/ids.ts";
 import { OrderedMap } from "#base/ordered-map.ts";
 import { containsKey, spansOverlap } from "#base/spans.ts";
@@ -59,6 +60,7 @@ export class RangeLocations {
   readonly #byStart = new OrderedMap<KnownRange>();
   /** In the order in which they were learnt. */
   readonly #byId = new Map<RangeId, KnownRange>();
+  readonly #flat = new FlatSpans({ count: () => this.size, inOrder: () => this.#spans() });
   /** Those found last: each statement asks for the catalog's range and its own several times. */
   #recent: RangeLocation[] = [];
   #nextPlace = 0;
@@ -97,6 +99,10 @@ export class RangeLocations {
 
   /** The range that holds the key. */
   holding(key: Uint8Array): RangeLocation | undefined {
+    return this.#flat.find(key) ?? this.#holdingInTree(key);
+  }
+
+  #holdingInTree(key: Uint8Array): RangeLocation | undefined {
     const recent = this.#recent;
     for (let at = 0; at < recent.length; at++) {
       const known = recent[at];
@@ -143,6 +149,7 @@ export class RangeLocations {
     };
     this.#byStart.set(location.startText, location);
     this.#byId.set(rangeId, location);
+    this.#flat.added();
     this.#spread = undefined;
     if (this.#byId.size > this.#locationsMax) this.#evict();
   }
@@ -171,7 +178,15 @@ export class RangeLocations {
     return found.filter((other) => other.descriptor.rangeId !== rangeId);
   }
 
+  *#spans(): Iterable<SpanEntry<RangeLocation>> {
+    for (const [start, value] of this.#byStart.entries()) {
+      const { end } = value.descriptor.span;
+      yield { start, end: end && keyString(end), value };
+    }
+  }
+
   #remove(location: KnownRange): void {
+    this.#flat.removed();
     this.#recent = [];
     this.#spread = undefined;
     this.#nextPlace = 0;

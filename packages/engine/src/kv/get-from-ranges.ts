@@ -63,6 +63,7 @@ export function locationOfAll(
 ): RangeLocation | undefined {
   const location = keys[0] && router.find(keys[0]);
   if (location === undefined) return undefined;
+  if (keys.length === 1) return location;
   for (const key of keys) if (!containsKey(location.descriptor.span, key)) return undefined;
   return location;
 }

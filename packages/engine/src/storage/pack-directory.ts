@@ -1,4 +1,5 @@
 import { keyAfter, keyOf, keyString } from "#base/bytes.ts";
+import { FlatSpans, type SpanEntry } from "#base/flat-spans.ts";
 import { OrderedMap } from "#base/ordered-map.ts";
 import type { OrderedReader } from "./ordered-store.ts";
 import { startOfPack } from "./pack.ts";
@@ -23,11 +24,21 @@ export class PackDirectory {
   readonly #tables: OrderedReader;
   /** By their ends. */
   readonly #places = new OrderedMap<PackPlace>();
+  readonly #flat = new FlatSpans({ count: () => this.#places.size, inOrder: () => this.#spans() });
   /** Writes under way that change packs. */
   #changes = 0;
 
   constructor(tables: OrderedReader) {
     this.#tables = tables;
+  }
+
+  /** The pack whose span the key lies in. */
+  around(key: Uint8Array): Stretch | undefined {
+    const known = this.#flat.find(key);
+    if (known !== undefined) return known;
+    const name = keyString(key);
+    const place = this.from(name);
+    return place !== undefined && place.start <= name ? place : undefined;
   }
 
   /** The pack whose span the key lies in, or the next one. The same object stands for the same bytes. */
@@ -41,10 +52,7 @@ export class PackDirectory {
     if (place === undefined) {
       const { start, end } = this.#seek(keyAfter(keyOf(name)), undefined) ?? nowhere;
       place = { start, end, freeFrom: start < name ? start : name };
-      if (remembers && this.#changes === 0) {
-        if (this.#places.size >= placesMax) this.#places.clear();
-        this.#places.set(end, place);
-      }
+      if (remembers && this.#changes === 0) this.#remember(place);
     }
     return place.end === aboveAllKeys ? undefined : place;
   }
@@ -76,6 +84,7 @@ export class PackDirectory {
   /** A write is about to change the packs that end at these keys, or to make them. Call `settled` when it is over. */
   changing(ends: Iterable<string>): void {
     this.#changes++;
+    this.#flat.removed();
     for (const end of ends) {
       // The pack itself, and what lies behind it: that may be taken for the first one from here on.
       this.#places.delete(end);
@@ -86,6 +95,20 @@ export class PackDirectory {
 
   settled(): void {
     this.#changes--;
+  }
+
+  #remember(place: PackPlace): void {
+    if (this.#places.size >= placesMax) {
+      this.#places.clear();
+      this.#flat.removed();
+    }
+    if (this.#places.replace(place.end, place) === undefined) this.#flat.added();
+  }
+
+  *#spans(): Iterable<SpanEntry<Stretch>> {
+    for (const [end, value] of this.#places.entries()) {
+      if (end !== aboveAllKeys) yield { start: value.start, end, value };
+    }
   }
 
   /** The first pack that ends at `from` or above; without that, the last one that ends below `to`. */

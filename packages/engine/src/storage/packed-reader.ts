@@ -64,9 +64,8 @@ export class PackedReader implements OrderedReader {
   get(table: TableName, key: Uint8Array): Buffer | undefined {
     const row = this.#tables.get(table, key);
     if (row !== undefined || table !== "newest") return row;
-    const name = keyString(key);
-    const place = this.directory.from(name);
-    if (place === undefined || name < place.start) return undefined;
+    const place = this.directory.around(key);
+    if (place === undefined) return undefined;
     const pack = this.packAt(place);
     if (pack === undefined) return lostRows;
     const index = pack.indexOf(key);

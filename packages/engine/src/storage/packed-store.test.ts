@@ -13,7 +13,7 @@ import { LmdbStore } from "./lmdb-store.ts";
 import { MemoryStore, MemoryTables } from "./memory-store.ts";
 import type { OrderedRange, OrderedReader } from "./ordered-store.ts";
 import { packableCount, PackWriter, startOfPack, type StoredPack } from "./pack.ts";
-import { PackedStore } from "./packed-store.ts";
+import { PackedStore, type PackedBatch } from "./packed-store.ts";
 import { runInstallation } from "./snapshot-installation.ts";
 import { RowPacker } from "./row-packer.ts";
 import { encodeNewest, isNewestIntact, lostRows } from "./version-codec.ts";
@@ -376,4 +376,32 @@ test.each([
   expect(rowsIn(store, everything)).toEqual(
     rows.map(({ key, row }) => [keyString(key), row.toString("hex")]),
   );
+});
+
+test("among hundreds of packs that are often read, one that is changed or replaced counts at once", async () => {
+  const clock = new SimClock();
+  const store = new PackedStore(new MemoryStore(clock, new MemoryTables()), 1);
+  const writeOf = (at: number, fill = 0) => ({
+    key: keyOf(`k${1_000 + at}`),
+    value: Buffer.alloc(900, fill),
+  });
+  const writes = Array.from({ length: 800 }, (_, at) => writeOf(at));
+  const rows: (string | undefined)[] = writes.map((write) => rowOf(write).toString("hex"));
+  const change = async (fill: (batch: PackedBatch) => void) => {
+    await clock.run(store.write(fill));
+    expect(writes.map(({ key }) => store.get("newest", key)?.toString("hex"))).toEqual(rows);
+  };
+  await change((batch) => packsOf(writes).forEach((pack) => batch.putPack(pack)));
+
+  rows[5] = undefined;
+  await change((batch) => batch.remove("newest", writeOf(5).key));
+
+  const first = store.packFrom(writeOf(0).key);
+  if (first === undefined) throw new Error("there is no pack");
+  const later = writeOf(1, 7);
+  rows.splice(0, 4, undefined, rowOf(later).toString("hex"), undefined, undefined);
+  await change((batch) => {
+    batch.removePack(first);
+    packsOf([later]).forEach((pack) => batch.putPack(pack));
+  });
 });

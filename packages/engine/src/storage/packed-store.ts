@@ -229,20 +229,16 @@ export class PackedStore extends PackedReader implements OrderedStore {
   }
 
   #isHidden(key: Uint8Array): boolean {
-    return this.#packAround(key) !== undefined && this.#tables.get("newest", key) !== undefined;
-  }
-
-  #packAround(key: Uint8Array): Stretch | undefined {
-    const name = keyString(key);
-    const place = this.directory.from(name);
-    return place !== undefined && place.start <= name ? place : undefined;
+    return (
+      this.directory.around(key) !== undefined && this.#tables.get("newest", key) !== undefined
+    );
   }
 
   /** What becomes of the packs that have any of these keys. */
   #without(keys: readonly Uint8Array[]): PackChanges {
     const byPack = new Map<string, { readonly place: Stretch; readonly keys: Uint8Array[] }>();
     for (const key of keys) {
-      const place = this.#packAround(key);
+      const place = this.directory.around(key);
       if (place === undefined) continue;
       const group = byPack.get(place.end) ?? { place, keys: [] };
       group.keys.push(key);
