@@ -1,3 +1,4 @@
+import type { RangeId } from "#base/ids.ts";
 import type { Clock, Metrics } from "#runtime/ports.ts";
 import type { Store } from "#storage/store.ts";
 import type { HlcClock } from "./hlc-clock.ts";
@@ -9,6 +10,8 @@ const quietShardsMax = 256;
 
 /** All metrics of one scrape share one walk over the ranges, so they agree with each other. */
 const shardFiguresAgeMs = 200;
+
+const replicasPerStep = 256;
 
 export interface RangeMetricsSources {
   readonly clock: Pick<Clock, "monotonicMs">;
@@ -63,22 +66,21 @@ export function observeRanges(metrics: Metrics, sources: RangeMetricsSources): v
     "Timestamps of peers too far ahead of this node's clock",
     () => hlc.refusedCount,
   );
-  let shards: readonly { readonly id: string; readonly figures: Readonly<ServedFigures> }[] = [];
+  let shards: ReadonlyMap<RangeId, Readonly<ServedFigures>> = new Map();
   let shardsReadAtMs = -Infinity;
-  const shardsNow = () => {
-    const nowMs = clock.monotonicMs();
-    if (nowMs - shardsReadAtMs < shardFiguresAgeMs) return shards;
-    shardsReadAtMs = nowMs;
+  function* gather(): Iterable<void> {
+    if (clock.monotonicMs() - shardsReadAtMs < shardFiguresAgeMs) return;
     const showsAll = replicas.size <= quietShardsMax;
-    const told: { readonly id: string; readonly figures: Readonly<ServedFigures> }[] = [];
+    // By their ids, since a replica that is made anew between two steps is met again.
+    const told = new Map<RangeId, Readonly<ServedFigures>>();
+    let walked = 0;
     for (const { rangeId, figures: own } of replicas.values()) {
-      if (showsAll || own.writes + own.conflicts + own.rowsWritten > 0) {
-        told.push({ id: String(rangeId), figures: own });
-      }
+      if (showsAll || own.writes + own.conflicts + own.rowsWritten > 0) told.set(rangeId, own);
+      if (++walked % replicasPerStep === 0) yield;
     }
     shards = told;
-    return shards;
-  };
+    shardsReadAtMs = clock.monotonicMs();
+  }
   const observeShards = (figure: keyof ServedFigures, name: string, help: string): void => {
     metrics.observeFamily({
       name: `distributed_write_shard_${name}`,
@@ -86,10 +88,12 @@ export function observeRanges(metrics: Metrics, sources: RangeMetricsSources): v
       type: "counter",
       label: "shard",
       flatName: `distributed_write_shard_<n>_${name}`,
+      gather,
       *read() {
+        Array.from(gather());
         const showsAll = replicas.size <= quietShardsMax;
-        for (const { id, figures: own } of shardsNow()) {
-          if (own[figure] > 0 || showsAll) yield [id, own[figure]];
+        for (const [rangeId, own] of shards) {
+          if (own[figure] > 0 || showsAll) yield [String(rangeId), own[figure]];
         }
       },
     });

@@ -14,6 +14,7 @@ interface Metric {
   readonly name: string;
   readonly help: string;
   readonly type: MetricType;
+  readonly gather?: MetricFamily["gather"];
   samples(): Iterable<MetricSample>;
 }
 
@@ -87,12 +88,13 @@ export class MetricRegistry implements Metrics {
   }
 
   observeFamily(family: MetricFamily): void {
-    const { name, help, type, label, flatName } = family;
+    const { name, help, type, label, flatName, gather } = family;
     const [before = "", after = ""] = flatName.split(/<\w+>/);
     this.#metrics.set(name, {
       name,
       help,
       type,
+      gather,
       *samples() {
         for (const [member, value] of family.read()) {
           yield { name, type, labels: { [label]: member }, value };
@@ -104,6 +106,7 @@ export class MetricRegistry implements Metrics {
       name: flatName,
       help: "",
       type,
+      gather,
       *samples() {
         for (const [member, value] of family.read()) {
           yield { name: `${before}${nameOf(member)}${after}`, type, labels: noLabels, value };
@@ -134,17 +137,21 @@ export class MetricRegistry implements Metrics {
     let startMs = pace.monotonicMs();
     let text = "";
     let lines = 0;
+    const isSliceOver = () => pace.monotonicMs() - startMs >= sliceMs;
+    const pause = async () => {
+      const drained = write(text);
+      text = "";
+      this.#endSlice(startMs);
+      await (drained ?? pace.yield());
+      startMs = pace.monotonicMs();
+    };
     for (const metric of this.#metrics.values()) {
       const { name, help, type } = metric;
+      for (const _ of metric.gather?.() ?? []) if (isSliceOver()) await pause();
       if (help !== "") text += `# HELP ${name} ${escape(help)}\n# TYPE ${name} ${type}\n`;
       for (const sample of metric.samples()) {
         text += lineOf(sample);
-        if (++lines % linesPerLook !== 0 || pace.monotonicMs() - startMs < sliceMs) continue;
-        const drained = write(text);
-        text = "";
-        this.#endSlice(startMs);
-        await (drained ?? pace.yield());
-        startMs = pace.monotonicMs();
+        if (++lines % linesPerLook === 0 && isSliceOver()) await pause();
       }
     }
     const drained = write(text);

@@ -216,6 +216,8 @@ export interface MetricFamily {
   readonly label: string;
   /** The same without labels, as the runbook writes it: `distributed_write_shard_<n>_conflicts`. */
   readonly flatName: string;
+  /** Does in steps what the next `read` would do in one go. A scrape may pause between them. */
+  readonly gather?: () => Iterable<void>;
   /** The members of the moment. */
   read(): Iterable<readonly [member: string, value: number]>;
 }
