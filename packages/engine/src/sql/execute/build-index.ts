@@ -18,7 +18,6 @@ import type { IndexCodec, RowDecoder, StoredRow, TableCodec } from "./row-codec.
 import { rowsByKey } from "./rows-by-key.ts";
 import type { SortedEntries } from "./spill/sorted-entries.ts";
 import type { StatementRun } from "./statement-run.ts";
-import { termsPerStep } from "./index-entries.ts";
 import { rowTicks } from "./ticks.ts";
 
 /** Rows that are read in one go. */
@@ -97,10 +96,9 @@ export class IndexFiller {
 
   async #addTerms(values: Row, key: Uint8Array, entries: SortedEntries): Promise<void> {
     if (values.some(isLongToDecode)) await inSteps(decodeInSteps(values), this.#run.pacer);
-    let count = 0;
     for (const entry of this.#codec.termEntries(this.#indexCodec, values, key)) {
       if (entry !== undefined) entries.add(entry);
-      const pause = ++count % termsPerStep === 0 ? this.#run.pacer.pace() : undefined;
+      const pause = this.#run.pacer.pace();
       if (pause !== undefined) await pause;
     }
   }

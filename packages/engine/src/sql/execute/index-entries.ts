@@ -8,7 +8,10 @@ import { inSteps } from "./pacer.ts";
 import type { IndexCodec, StoredEntry, TableCodec } from "./row-codec.ts";
 import type { NamedKey } from "./statement-writes.ts";
 
-/** Terms of GIN indexes that are worked on in one go: a fraction of a millisecond. */
+/**
+ * Entries of GIN indexes that are worked on in one go: a fraction of a millisecond. To make a term is a step by itself, since that
+ * of a long numeric takes 30 ms.
+ */
 export const termsPerStep = 128;
 
 export interface IndexEntry extends StoredEntry, NamedKey {
@@ -101,12 +104,10 @@ export class IndexEntries {
     primaryKey: Uint8Array,
     add: (entry: IndexEntry) => void,
   ): Steps<void> {
-    let count = 0;
     for (const { codec, values } of found) {
       yield* decodeInSteps(values);
       for (const entry of this.#codec.termEntries(codec, values, primaryKey)) {
-        // Also once for each row, since many rows with some terms take as long as one with many.
-        if (count++ % termsPerStep === 0) yield;
+        yield;
         if (entry !== undefined) add(named(codec, entry));
       }
     }

@@ -7,7 +7,6 @@ import type { IndexDescriptor, TableDescriptor } from "#catalog/descriptor.ts";
 import { hasOpenParts } from "#catalog/successor.ts";
 import type { Row } from "#sql/types/datum.ts";
 import { decodeInSteps } from "#sql/types/undecoded.ts";
-import { termsPerStep } from "./index-entries.ts";
 import { rowBytes } from "./memory-account.ts";
 import { inSteps } from "./pacer.ts";
 import { KeptEntries } from "./rewrite/kept-entries.ts";
@@ -313,9 +312,8 @@ function* putTerms(
   add: (entry: StoredEntry) => void,
 ): Steps<void> {
   yield* decodeInSteps(values);
-  let count = 0;
   for (const entry of entries) {
-    if (count++ % termsPerStep === 0) yield;
+    yield;
     if (entry !== undefined) add(entry);
   }
 }

@@ -155,3 +155,23 @@ test("an empty ARRAY is no list of parameters where no statement runs", async ()
     CREATE INDEX ON e (coalesce(tags, ARRAY[]::text[])) WHERE more && ARRAY['a']`);
   expect(await rows("INSERT INTO e VALUES (NULL, '{a}') RETURNING all_tags")).toEqual([["{}"]]);
 });
+
+test.each([
+  "INSERT INTO long_numbers TABLE long_numbers",
+  "CREATE INDEX ON long_numbers USING gin (a)",
+  "ALTER TABLE long_numbers ALTER n TYPE bigint",
+])("others get their turn between the GIN terms of long numerics in %s", async (text) => {
+  const turnsFor = async (count: number): Promise<number> => {
+    await rows(`BEGIN; CREATE TABLE long_numbers AS
+      SELECT 1 AS n, array_agg(1e2000 + g) AS a FROM generate_series(1, ${count}) g;
+      CREATE INDEX ON long_numbers USING gin (a)`);
+    const before = clock.turnCount;
+    clock.hurries = true;
+    await rows(text);
+    clock.hurries = false;
+    const turns = clock.turnCount - before;
+    await rows("ROLLBACK");
+    return turns;
+  };
+  expect((await turnsFor(110)) - (await turnsFor(10))).toBeGreaterThanOrEqual(100);
+});
