@@ -56,6 +56,8 @@ export interface Work {
   readonly arrange?: (cluster: HoloCluster) => Promise<void>;
   /** Before each measurement of HoloFusion. */
   readonly restarts?: boolean;
+  /** Its load leaves nothing to be done later, so the two can take turns each second. */
+  readonly isReadOnly?: boolean;
   readonly measure: Measure;
 }
 
@@ -105,6 +107,7 @@ export const works: readonly Work[] = [
     lines: [{ name: "prepared point select", unit: "tps", ratioMin: 0.8 }],
     beside: "single",
     prepare: seedOnce,
+    isReadOnly: true,
     measure: load("select"),
   },
   {
@@ -114,6 +117,7 @@ export const works: readonly Work[] = [
     ],
     beside: load("select"),
     prepare: seedOnce,
+    isReadOnly: true,
     measure: load("select", "simple"),
   },
   {
@@ -121,6 +125,7 @@ export const works: readonly Work[] = [
     lines: [{ name: "100 rows by a range of keys", unit: "tps" }],
     beside: "single",
     prepare: seedOnce,
+    isReadOnly: true,
     measure: load("range"),
   },
   {
@@ -313,6 +318,7 @@ export const works: readonly Work[] = [
     beside: "single",
     prepare: seedOnce,
     arrange: (cluster) => serveFrom(cluster, { table: "orders", firstKey: orderRows / 2, node: 2 }),
+    isReadOnly: true,
     measure: load("select"),
   },
   {

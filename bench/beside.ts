@@ -1,14 +1,14 @@
 import { parseArgs } from "node:util";
 import { chosenWorks } from "./chosen-works.ts";
 import { clients, restart, works, type Line, type Work } from "./beside-works.ts";
-import { grouped, median, table } from "./statistics.ts";
+import { grouped, meansOf, median, table } from "./statistics.ts";
 import { calm, startHoloFusion, startPostgres, type HoloCluster, type Target } from "./targets.ts";
 
 const usage = `Usage: npm run bench -- beside [options]
 
 How fast common work is on three nodes, beside PostgreSQL in the same run: reads beside one server, writes beside one that waits
-for one of two synchronous standbys. Both do each piece of work in turn. The ratio is HoloFusion's speed as a multiple of
-the other's, as the median of the rounds.
+for one of two synchronous standbys. Both do each piece of work in turn; within a round of reads, they take turns each second.
+The ratio is HoloFusion's speed as a multiple of the other's, as the median of the rounds.
 
   --only L       comma list of: ${works.map(({ name }) => name).join(", ")}
   --rounds N     (default 3)
@@ -72,19 +72,26 @@ async function compare(
   }
   const ours: (readonly number[])[] = [];
   const theirs: (readonly number[])[] = [];
-  for (let round = 1; round <= options.rounds; round++) {
-    process.stderr.write(`${work.name}: round ${round} of ${options.rounds}\n`);
+  const turns = work.isReadOnly === true ? options.seconds : 1;
+  const seconds = options.seconds / turns;
+  for (let turn = 0; turn < options.rounds * turns; turn++) {
+    if (turn % turns === 0)
+      process.stderr.write(`${work.name}: round ${turn / turns + 1} of ${options.rounds}\n`);
     // Neither is always the first, in case the machine gets faster or slower.
-    const isSecond = round % 2 === 0;
-    if (isSecond) theirs.push(await measureOther(other, options.seconds));
+    const isSecond = turn % 2 === 1;
+    if (isSecond) theirs.push(await measureOther(other, seconds));
     if (work.restarts === true) await restart(holo);
-    ours.push(await work.measure(holo, options.seconds));
-    await calm(holo);
-    if (!isSecond) theirs.push(await measureOther(other, options.seconds));
+    ours.push(await work.measure(holo, seconds));
+    if (work.isReadOnly !== true) await calm(holo);
+    if (!isSecond) theirs.push(await measureOther(other, seconds));
   }
   return work.lines.map((line, at) => {
-    const own = ours.map((figures) => figures[at] ?? NaN);
-    const others = theirs.map((figures) => figures[at] ?? NaN);
+    const ofRounds = (all: readonly (readonly number[])[]) =>
+      meansOf(
+        all.map((figures) => figures[at] ?? NaN),
+        turns,
+      );
+    const [own, others] = [ofRounds(ours), ofRounds(theirs)];
     const ratios = own.map((figure, round) => {
       const ratio = figure / (others[round] ?? NaN);
       return line.unit === "ms" ? 1 / ratio : ratio;

@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { grouped, median, percentile, table } from "./statistics.ts";
+import { grouped, meansOf, median, percentile, table } from "./statistics.ts";
 
 test("the median is the middle, or the mean of the two middles", () => {
   expect(median([3, 1, 2])).toBe(2);
@@ -25,4 +25,9 @@ test("a table aligns its columns", () => {
       ["select", "1"],
     ]),
   ).toBe("what    tps\n------  ---\nselect  1");
+});
+
+test("the turns of a round have one mean", () => {
+  expect(meansOf([1, 2, 6, 10, 20, 30], 3)).toEqual([3, 20]);
+  expect(meansOf([4, 5], 1)).toEqual([4, 5]);
 });

@@ -7,6 +7,14 @@ export function median(values: readonly number[]): number {
   return sorted.length % 2 === 1 ? upper : ((sorted[middle - 1] ?? 0) + upper) / 2;
 }
 
+/** The mean of the first `count` values, that of the next `count`, and so on. */
+export function meansOf(values: readonly number[], count: number): readonly number[] {
+  return Array.from({ length: Math.floor(values.length / count) }, (_, group) => {
+    const own = values.slice(group * count, (group + 1) * count);
+    return own.reduce((sum, value) => sum + value, 0) / count;
+  });
+}
+
 /** The value that a share of all values does not exceed; nearest rank, so it is one of them. */
 export function percentile(values: readonly number[], share: number): number {
   if (values.length === 0) throw new Error("a percentile of nothing");
