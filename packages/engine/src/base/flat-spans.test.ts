@@ -17,9 +17,9 @@ function flatOf(spans: readonly SpanEntry<number>[]) {
   return { flat, copies };
 }
 
-test("finds what a list has, with gaps, with borders that begin with each other, and without an end", () => {
+test("finds what a list has, with gaps, with borders that begin with each other, and without an end", async () => {
   const borders = fc.uniqueArray(name, { minLength: 100, maxLength: 200 });
-  fc.assert(
+  await fc.assert(
     fc.property(borders, fc.array(name), fc.nat(4), (starts, others, gap) => {
       starts.sort();
       const spans = starts
