@@ -80,3 +80,12 @@ test("long work gives way to the statements of other nodes, but not to their pol
   await time.run(cluster.kv(2).begin({ trace }).get(indexPrefix(16_384, 1)));
   expect(loop.answerCount).toBe(1);
 });
+
+test("a node knows when a peer has last replied, so that the wait for it does not count as work", async () => {
+  const cluster = new SimCluster(1);
+  await cluster.bootstrap(3);
+  const { loop, clock } = cluster.node(2).running.runtime;
+  const askedAtMs = clock.monotonicMs();
+  await cluster.time.run(cluster.kv(2).begin({}).get(indexPrefix(16_384, 1)));
+  expect(loop.repliedAtMs).toBeGreaterThan(askedAtMs);
+});

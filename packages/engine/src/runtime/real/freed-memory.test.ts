@@ -52,3 +52,15 @@ test.runIf(header.glibcVersionRuntime !== undefined)(
     expect(buffers.every((buffer) => buffer.every((byte) => byte === 1))).toBe(true);
   },
 );
+
+test.each([
+  ["Node.js may not call native code", undefined],
+  ["the C library cannot trim", { dlopen: vi.fn<() => never>().mockThrow(new Error("no such symbol")) }],
+])("there is no allocator to trim where %s", (_, ffi) => {
+  const loaded = vi.spyOn(process, "getBuiltinModule").mockReturnValue(ffi);
+  try {
+    expect(glibcAllocator()).toBeUndefined();
+  } finally {
+    loaded.mockRestore();
+  }
+});
