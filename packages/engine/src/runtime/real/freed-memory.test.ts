@@ -55,7 +55,10 @@ test.runIf(header.glibcVersionRuntime !== undefined)(
 
 test.each([
   ["Node.js may not call native code", undefined],
-  ["the C library cannot trim", { dlopen: vi.fn<() => never>().mockThrow(new Error("no such symbol")) }],
+  [
+    "the C library cannot trim",
+    { dlopen: vi.fn<() => never>().mockThrow(new Error("no such symbol")) },
+  ],
 ])("there is no allocator to trim where %s", (_, ffi) => {
   const loaded = vi.spyOn(process, "getBuiltinModule").mockReturnValue(ffi);
   try {
