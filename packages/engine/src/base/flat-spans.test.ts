@@ -55,3 +55,14 @@ test("a tree that changes all the time is not copied, and one that stays is copi
   for (let search = 0; search < 1_000; search++) flat.find(keyOf("x"));
   expect([flat.find(keyOf("x")), copies.count]).toEqual([120, 2]);
 });
+
+test("of spans with very long borders, only the first are copied", () => {
+  const spans = Array.from({ length: 2_000 }, (_, value) => {
+    const start = String(10_000 + value).padEnd(1_500);
+    return { start, end: `${start}z`, value };
+  });
+  const { flat } = flatOf(spans);
+  for (const { start } of spans) flat.find(keyOf(start));
+  const found = spans.flatMap(({ start }) => flat.find(keyOf(start)) ?? []);
+  expect(found).toEqual(Array.from({ length: 350 }, (_, value) => value));
+});

@@ -16,7 +16,9 @@ export interface SpanSource<Value> {
 }
 
 /** A tree of fewer spans stays in the processor's caches, and more would take too long to copy in one go. */
-const spanCounts = { min: 64, max: 32_768 } as const;
+const spanCounts = { min: 64, max: 16_384 } as const;
+/** The spans behind so many bytes of borders are left to the tree. */
+const bytesMax = 2 ** 20;
 
 /**
  * A copy of a tree of spans, with all borders in one array. In a large tree, most of a search is the wait for strings that are in no
@@ -85,6 +87,7 @@ export class FlatSpans<Value> {
   #copy(): void {
     const borders: string[] = [];
     const values: (Value | undefined)[] = [];
+    let bytes = 0;
     for (const { start, end, value } of this.#source.inOrder()) {
       const last = borders.at(-1);
       assert(last === undefined || last <= start, "spans overlap");
@@ -94,6 +97,8 @@ export class FlatSpans<Value> {
       if (end === undefined) break;
       borders.push(end);
       values.push(undefined);
+      bytes += start.length + end.length;
+      if (bytes >= bytesMax) break;
     }
     const places = new Uint32Array(borders.length + 1);
     for (const [at, { length }] of borders.entries()) places[at + 1] = places[at]! + length;

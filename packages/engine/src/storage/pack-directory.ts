@@ -106,8 +106,12 @@ export class PackDirectory {
   }
 
   *#spans(): Iterable<SpanEntry<Stretch>> {
+    let endBefore = "";
     for (const [end, value] of this.#places.entries()) {
-      if (end !== aboveAllKeys) yield { start: value.start, end, value };
+      // A pack whose key is damaged may reach into the next one.
+      const start = value.start < endBefore ? endBefore : value.start;
+      if (start < end && end !== aboveAllKeys) yield { start, end, value };
+      endBefore = end;
     }
   }
 
