@@ -115,12 +115,9 @@ export class JobRunner {
 
   async list(): Promise<readonly JobRecord[]> {
     if (!this.#options.isEnabled()) return [];
-    const transaction = this.#options.kv.begin({ label: "jobs", readOnly: true });
-    try {
-      return await readJobs(transaction);
-    } finally {
-      transaction.rollback();
-    }
+    const { runtime, kv } = this.#options;
+    const options = { label: "jobs", readOnly: true };
+    return (await retryTransaction(runtime, kv, readJobs, options)).result;
   }
 
   /** Runs the job here, if it needs to be run and there is room. If that is not possible now, some node does it later. */

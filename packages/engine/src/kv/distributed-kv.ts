@@ -230,13 +230,17 @@ export class DistributedKv implements KvClient {
 }
 
 function systemRecordsOver(runtime: Runtime, kv: KvClient): SystemRecords {
+  /** Readers have conflicts, too: where an uncertain version moves the snapshot past a change of what they have read. */
+  const reading = async <Result>(
+    body: (transaction: KvTransaction) => Promise<Result>,
+    signal: AbortSignal | undefined,
+  ): Promise<Result> => {
+    const options = { readOnly: true, ...withSignal(signal) };
+    return (await retryTransaction(runtime, kv, body, options)).result;
+  };
   return {
-    async read(key, signal) {
-      return kv.begin({ readOnly: true, ...withSignal(signal) }).get(key);
-    },
-    async readAll(span, signal) {
-      return scanRecords(kv.begin({ readOnly: true, ...withSignal(signal) }), span);
-    },
+    read: (key, signal) => reading((transaction) => transaction.get(key), signal),
+    readAll: (span, signal) => reading((transaction) => scanRecords(transaction, span), signal),
     async update(key, change, signal) {
       await retryTransaction(
         runtime,

@@ -138,3 +138,18 @@ test("what was read is read again as it was, whoever writes to it meanwhile", as
   expect(await cluster.time.run(transaction.get(key("m1")))).toBeUndefined();
   expect(await cluster.time.run(readAll(transaction))).toBe(names.length);
 });
+
+test("the cluster reads its own records without a conflict, while they change in several ranges", async () => {
+  const { time } = cluster;
+  const { systemRecords } = cluster.kv(3);
+  for (let round = 0; round < 30; round++) {
+    const writing = Promise.all(
+      names.map(async (name) => {
+        for (let count = 0; count < 3; count++) await write(2, [name]);
+      }),
+    );
+    await time.runFor(round / 2);
+    expect(await time.run(systemRecords.readAll(all))).toHaveLength(names.length);
+    await time.run(writing);
+  }
+});

@@ -3,6 +3,7 @@ import { firstDatabase, type DatabaseDescriptor } from "#catalog/database.ts";
 import { versionKey } from "#catalog/record.ts";
 import type { CatalogSnapshot } from "#catalog/snapshot.ts";
 import type { BeginOptions } from "#kv/api.ts";
+import { retryTransaction } from "#kv/retry-transaction.ts";
 import type { SqlEngine } from "./engine.ts";
 
 /** How long a new session of the first database waits for the catalog. A node that has never read it outwaits a failover. */
@@ -58,13 +59,14 @@ async function enterFirst(engine: SqlEngine): Promise<DatabaseDescriptor> {
 }
 
 async function readCatalog(
-  { kv, catalogStore }: SqlEngine,
+  { runtime, kv, catalogStore }: SqlEngine,
   options: Pick<BeginOptions, "signal" | "asOf"> = {},
 ): Promise<CatalogSnapshot> {
-  const transaction = kv.begin({ isolation: "readCommitted", label: "connect", ...options });
-  try {
-    return await catalogStore.at(transaction);
-  } finally {
-    transaction.rollback();
-  }
+  const { result } = await retryTransaction(
+    runtime,
+    kv,
+    (transaction) => catalogStore.at(transaction),
+    { isolation: "readCommitted", label: "connect", ...options },
+  );
+  return result;
 }
