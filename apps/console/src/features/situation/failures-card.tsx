@@ -3,6 +3,7 @@ import { Card } from "@holo-fusion/ui/card";
 import { Tile } from "@holo-fusion/ui/tile";
 import { rangeCountOf, type ClusterView } from "../../cluster/view.ts";
 import { formatAmount, formatCount } from "../../format/format.ts";
+import { groupsOf } from "./failure-groups.ts";
 
 /** How many nodes may fail before data is unavailable, and for how much of it. */
 export function FailuresCard({ view }: { view: ClusterView }) {
@@ -68,39 +69,8 @@ export function FailuresCard({ view }: { view: ClusterView }) {
 }
 
 function sentenceOf(left: number | undefined): string {
-  if (left === undefined) return "no node has told the state of the ranges lately";
+  if (left === undefined) return "no node has told the state of these ranges lately";
   if (left < 0) return "fewer than a majority of the replicas are alive";
   if (left === 0) return "exactly a majority of the replicas is alive";
   return "more than a majority of the replicas is alive";
-}
-
-interface FailureGroup {
-  readonly left: number | undefined;
-  readonly count: number;
-  readonly isAtLeast: boolean;
-}
-
-/** Worst first; what is unknown comes before what is well. Ranges that are not listed are well, and only counted. */
-export function groupsOf(view: Pick<ClusterView, "ranges" | "totals">): FailureGroup[] {
-  const counts = new Map<number | undefined, number>();
-  for (const { failuresLeft } of view.ranges) {
-    counts.set(failuresLeft, (counts.get(failuresLeft) ?? 0) + 1);
-  }
-  const isUnknown = counts.has(undefined);
-  const unlisted = rangeCountOf(view) - view.ranges.length;
-  const groups = [...counts]
-    .map(([left, count]) => ({ left, count, isAtLeast: false }))
-    .sort((a, b) => (a.left ?? -0.5) - (b.left ?? -0.5));
-  if (unlisted === 0) return groups;
-  if (isUnknown) return [{ left: undefined, count: rangeCountOf(view), isAtLeast: false }];
-  const well = groups.filter(({ left }) => (left ?? 0) >= 1);
-  const count = unlisted + well.reduce((sum, group) => sum + group.count, 0);
-  return [
-    ...groups.filter(({ left }) => (left ?? 0) < 1),
-    {
-      left: Math.max(1, Math.min(...well.map(({ left }) => left ?? 1), 9)),
-      count,
-      isAtLeast: true,
-    },
-  ];
 }
