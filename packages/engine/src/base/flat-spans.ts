@@ -24,7 +24,7 @@ const bytesMax = 2 ** 20;
  * A copy of a tree of spans, with all borders in one array. In a large tree, most of a search is the wait for strings that are in no
  * cache of the processor. The copy is made once the searches without it have cost as much as that will.
  *
- * Invariant: a span of the copy is one of the tree. The tree may have more.
+ * Invariant: a span of the copy is one that the source has now. The source may have more.
  */
 export class FlatSpans<Value> {
   readonly #source: SpanSource<Value>;
@@ -33,6 +33,7 @@ export class FlatSpans<Value> {
   #places = new Uint32Array(1);
   /** What lies between a border and the next one. */
   #values: (Value | undefined)[] = [];
+  /** Another copy would have no more spans. */
   #isComplete = false;
   #misses = 0;
 
