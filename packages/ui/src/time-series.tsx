@@ -13,6 +13,7 @@ import {
   XAxis,
   YAxis,
 } from "recharts";
+import { colourOfMark, MarkLabels } from "./mark-labels.tsx";
 import { seriesStroke } from "./series-stroke.tsx";
 import type { Tone } from "./shape.tsx";
 
@@ -48,14 +49,6 @@ export interface TimeSeriesProps {
 export type AxisScale = "decimal" | "whole" | "binary";
 
 const labelStyle = { fill: "var(--ink-3)", fontSize: 10.5, fontWeight: 500 };
-
-/** Near an edge the words of a mark stand beside its line: centred, they would be cut off. */
-function anchorOf(atMs: number, points: readonly TimeSeriesPoint[]): "start" | "middle" | "end" {
-  const [fromMs, toMs] = [points[0]?.atMs ?? 0, points.at(-1)?.atMs ?? 0];
-  const share = (atMs - fromMs) / (toMs - fromMs || 1);
-  if (share > 0.9) return "end";
-  return share < 0.1 ? "start" : "middle";
-}
 
 /** One question per chart: hairlines, no axis lines, the present value at the line's end in the caller's caption. */
 export function TimeSeries(props: TimeSeriesProps) {
@@ -152,27 +145,12 @@ export function TimeSeries(props: TimeSeriesProps) {
             <ReferenceLine
               key={`${mark.atMs}${mark.text}`}
               x={mark.atMs}
-              stroke={mark.tone === "crit" ? "var(--crit-fg)" : "var(--ink-2)"}
+              stroke={colourOfMark(mark.tone)}
               strokeWidth={1.2}
               strokeDasharray={mark.tone === "crit" ? "" : "2 2"}
-              label={({
-                viewBox,
-              }: {
-                readonly viewBox?: { readonly x?: number; readonly y?: number };
-              }) => (
-                <text
-                  x={viewBox?.x}
-                  y={(viewBox?.y ?? 0) - 5}
-                  textAnchor={anchorOf(mark.atMs, points)}
-                  fill={mark.tone === "crit" ? "var(--crit-fg)" : "var(--ink-2)"}
-                  fontSize={10.5}
-                  fontWeight={600}
-                >
-                  {mark.text}
-                </text>
-              )}
             />
           ))}
+          <MarkLabels marks={marks} />
         </ComposedChart>
       </ResponsiveContainer>
     </div>
