@@ -97,12 +97,13 @@ export class Nemesis {
         (kind !== "release" || otherRelease !== undefined),
     );
     this.#meetsAllKinds = meetsAllKinds;
-    this.#operator = new Operator(cluster, random.fork("operator"), splitPoints, log);
+    const complain = (text: string) => this.complaints.push(text);
+    this.#operator = new Operator(cluster, random.fork("operator"), splitPoints, log, complain);
     this.#folders = new LostFolders({
       cluster,
       operator: this.#operator,
       log,
-      complain: (text) => this.complaints.push(text),
+      complain,
       wellMachine: () => this.#wellMachine(),
     });
     this.#releases =

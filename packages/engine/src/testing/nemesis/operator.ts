@@ -9,16 +9,21 @@ type Range = Topology["ranges"][number];
 const refusedExitCode = 3;
 /** The node that was asked may be killed meanwhile; then another one is asked. */
 const decommissionMsMax = 20_000;
+/** What tells an operator nothing: a conflict of the node's own transactions, or a fault of the program. */
+const leakedError =
+  /could not serialize|deadlock detected|assertion|is not a function|is not iterable|Cannot read properties/i;
 
 /**
  * An operator who changes the cluster while it suffers, through the same plans as everybody. Being refused
- * or not answered is no fault: a plan may be stale, a merge not allowed, a node away.
+ * or not answered is no fault: a plan may be stale, a merge not allowed, a node away. An error that the node should have
+ * dealt with itself is one.
  */
 export class Operator {
   readonly #cluster: NemesisCluster;
   readonly #random: SimRandom;
   readonly #splitPoints: readonly SplitPoint[];
   readonly #log: (line: string) => void;
+  readonly #complain: (text: string) => void;
   /** Nodes that may still be drained. */
   readonly #drained = new Set<number>();
 
@@ -27,11 +32,13 @@ export class Operator {
     random: SimRandom,
     splitPoints: readonly SplitPoint[],
     log: (line: string) => void,
+    complain: (text: string) => void,
   ) {
     this.#cluster = cluster;
     this.#random = random;
     this.#splitPoints = splitPoints;
     this.#log = log;
+    this.#complain = complain;
   }
 
   async change(
@@ -127,6 +134,8 @@ export class Operator {
     const lines = output.trim().split("\n");
     const said = code === 0 ? "" : `: ${(lines.at(-1) ?? "").slice(0, 160)}`;
     this.#log(`${words.join(" ")} by way of ${byWayOf} ended with ${code}${said}`);
+    const leaked = lines.find((line) => leakedError.test(line));
+    if (leaked !== undefined) this.#complain(`holoctl ${words.join(" ")} said: ${leaked.trim()}`);
     return code;
   }
 }
