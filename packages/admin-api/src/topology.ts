@@ -188,12 +188,23 @@ export interface Provenance {
   readonly missingNodes: readonly NodeId[];
 }
 
+/** Ranges that have their voters and their lease on the same nodes. */
+export interface RangeLayout {
+  /** Ascending. */
+  readonly voters: readonly NodeId[];
+  /** 0 when they have none. */
+  readonly leaseholder: NodeId;
+  readonly rangeCount: number;
+}
+
 export interface Topology {
   readonly clusterId: string;
   readonly answeredBy: NodeId;
   readonly answeredAtMs: number;
   readonly nodes: readonly NodeSummary[];
   readonly ranges: readonly RangeSummary[];
+  /** Where the ranges stand that `ranges` leaves out. Earlier releases do not tell. */
+  readonly unlisted: readonly RangeLayout[];
   /** Nodes that were asked and did not answer in time. */
   readonly missingNodes: readonly NodeId[];
   readonly replicationFactor: number;

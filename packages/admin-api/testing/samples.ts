@@ -152,6 +152,7 @@ export function sampleTopology(changes: Partial<Topology> = {}): Topology {
     ranges: [sampleRange(1)],
     missingNodes: [],
     replicationFactor: 3,
+    unlisted: [],
     totals: sampleTotals(),
     placementFrozen: false,
     splits: {

@@ -1,5 +1,5 @@
 import { describe, expect, test } from "vitest";
-import { sampleNode, sampleNowMs } from "@holo-fusion/admin-api/testing/samples";
+import { sampleNode, sampleNowMs, sampleTotals } from "@holo-fusion/admin-api/testing/samples";
 import { changesBetween, ChangeTeller } from "./changes.ts";
 import {
   answering,
@@ -143,5 +143,53 @@ describe("what became different", () => {
     expect(changesBetween(well, fewer)).toEqual([
       { kind: "replicasChanged", rangeId: 1, from: [1, 2, 3], to: [1, 2] },
     ]);
+  });
+});
+
+describe("ranges beyond the list", () => {
+  /** Range 1 is listed and stays on node 1. Each layout is a number of ranges, their leaseholder and their voters. */
+  function viewWith(dead: readonly number[], ...layouts: [number, number, number[]][]) {
+    const unlisted = layouts.map(([rangeCount, leaseholder, voters]) => ({
+      rangeCount,
+      leaseholder,
+      voters,
+    }));
+    const rangeCount = unlisted.reduce((sum, layout) => sum + layout.rangeCount, 1);
+    const nodes = [1, 2, 3].map((id) => (dead.includes(id) ? silent(id) : answering(id)));
+    const totals = sampleTotals({ rangeCount });
+    return viewOf({ nodes, topology: told({ ...topologyWithout(...dead), unlisted, totals }) });
+  }
+  const all = [1, 2, 3];
+  const ofRanges = (...views: Parameters<typeof changesBetween>) =>
+    changesBetween(...views).filter((change) => !("nodeId" in change));
+
+  test("count when their leases are lost and found", () => {
+    const lost = viewWith([3], [81, 3, all]);
+    expect(lost.problems[0]).toMatchObject({ kind: "noLeaseholder", count: 81, ranges: 82 });
+    expect(ofRanges(viewWith([], [81, 3, all]), lost)).toEqual([
+      { kind: "availabilityOfMany", count: 81, to: "noLeaseholder" },
+    ]);
+    expect(ofRanges(lost, viewWith([3], [41, 1, all], [40, 2, all]))).toEqual([
+      { kind: "leasesMoved", count: 81, to: [1, 2] },
+    ]);
+  });
+
+  test("count when they lose the quorum and get it back, though no listed one does", () => {
+    const [fine, stopped] = [viewWith([], [7, 2, [2, 3]]), viewWith([3], [7, 2, [2, 3]])];
+    expect(stopped.problems[0]).toMatchObject({ kind: "noQuorum", count: 7 });
+    expect(ofRanges(fine, stopped)).toEqual([
+      { kind: "availabilityOfMany", count: 7, to: "noQuorum" },
+    ]);
+    expect(ofRanges(stopped, fine)).toEqual([
+      { kind: "availabilityOfMany", count: 7, to: "available" },
+    ]);
+  });
+
+  test("move no lease by being split", () => {
+    const born = { ...viewWith([], [50, 2, all], [2, 0, all]), problems: [] };
+    expect(ofRanges(viewWith([], [48, 2, all]), born)).toEqual([
+      { kind: "rangeCountChanged", from: 49, to: 53 },
+    ]);
+    expect(ofRanges(born, viewWith([], [52, 2, all]))).toEqual([]);
   });
 });

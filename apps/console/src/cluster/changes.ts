@@ -1,10 +1,12 @@
 import { z } from "zod";
 import {
+  censusOf,
+  countIn,
   rangeCountOf,
   type Availability,
   type ClusterView,
   type NodeView,
-  type RangeView,
+  type RangeState,
 } from "./view.ts";
 
 const condition = z.enum([
@@ -106,7 +108,7 @@ export function changesBetween(before: ClusterView, after: ClusterView): Change[
     }
   }
 
-  changes.push(...gathered([...rangeChanges(before, after)]));
+  changes.push(...gathered([...rangeChanges(before, after)], balanceOf(before, after)));
   if (before.isPlacementFrozen !== after.isPlacementFrozen && after.topology !== undefined) {
     changes.push({ kind: "placementFrozen", isFrozen: after.isPlacementFrozen });
   }
@@ -134,7 +136,7 @@ export class ChangeTeller {
 }
 
 /** A lease that is away for a moment, as after a split, is no loss: it is one when it is a problem. */
-function availabilityIn(view: ClusterView, range: RangeView): Availability {
+function availabilityIn(view: ClusterView, range: RangeState): Availability {
   const isMoment =
     range.availability === "noLeaseholder" &&
     !view.problems.some(({ kind }) => kind === "noLeaseholder");
@@ -181,28 +183,72 @@ function* rangeChanges(before: ClusterView, after: ClusterView): Generator<Chang
   if (from !== to && from > 0 && to > 0) yield { kind: "rangeCountChanged", from, to };
 }
 
+/** What has changed at least, by the counts of all ranges. The lists hold only the worst, and not the same ones each time. */
+interface Balance {
+  /** How many ranges came into each state. */
+  readonly turned: ReadonlyMap<Availability, number>;
+  /** How many leases came to each node. */
+  readonly gained: ReadonlyMap<number, number>;
+}
+
+function balanceOf(before: ClusterView, after: ClusterView): Balance {
+  const turned = new Map<Availability, number>();
+  const gained = new Map<number, number>();
+  const [was, is] = [censusOf(before), censusOf(after)];
+  const isCut = before.unlisted.length + after.unlisted.length > 0;
+  const isKnown = [...was, ...is].every(({ availability }) => availability !== "unknown");
+  const isWhole = countIn(was) === rangeCountOf(before) && countIn(is) === rangeCountOf(after);
+  if (!isCut || !isKnown || !isWhole) return { turned, gained };
+
+  const growth = (isMeant: (view: ClusterView, state: RangeState) => boolean) =>
+    countIn(is, (state) => isMeant(after, state)) - countIn(was, (state) => isMeant(before, state));
+  const growthOf = (kind: Availability) =>
+    growth((view, state) => availabilityIn(view, state) === kind);
+  turned.set("noQuorum", growthOf("noQuorum"));
+  turned.set("noLeaseholder", growthOf("noLeaseholder"));
+  turned.set("available", Math.min(growthOf("available"), -growthOf("noQuorum")));
+
+  // A range that is split off brings a lease that has not moved, at once or a moment later.
+  const born =
+    Math.max(0, countIn(is) - countIn(was)) +
+    countIn(
+      was,
+      (state) => state.leaseholder === 0 && availabilityIn(before, state) === "available",
+    );
+  for (const { nodeId } of after.nodes) {
+    if (nodeId !== 0) gained.set(nodeId, growth((_, state) => state.leaseholder === nodeId) - born);
+  }
+  return { turned, gained };
+}
+
 /** More changes of one kind at one moment than this are one piece of news. */
 const sameNewsMax = 3;
 
 /** What befalls many ranges at once is told once, where its first was. */
-function gathered(changes: readonly Change[]): Change[] {
+function gathered(changes: readonly Change[], balance: Balance): Change[] {
   const moved = changes.filter((change) => change.kind === "leaseholderMoved");
   const turned = changes.filter((change) => change.kind === "availabilityChanged");
   let rest = changes;
   const news: Change[] = [];
-  if (turned.length > sameNewsMax) {
-    for (const to of new Set(turned.map((change) => change.to))) {
-      const count = turned.filter((change) => change.to === to).length;
-      news.push({ kind: "availabilityOfMany", count, to });
+  const listed = (to: Availability) => turned.filter((change) => change.to === to).length;
+  if (
+    turned.length > sameNewsMax ||
+    [...balance.turned].some(([to, count]) => count > listed(to))
+  ) {
+    for (const to of new Set([...turned.map((change) => change.to), ...balance.turned.keys()])) {
+      const count = Math.max(listed(to), balance.turned.get(to) ?? 0);
+      if (count > 0) news.push({ kind: "availabilityOfMany", count, to });
     }
     rest = rest.filter((change) => change.kind !== "availabilityChanged");
   }
-  if (moved.length > sameNewsMax) {
-    const to = [...new Set(moved.map((change) => change.to))].toSorted((a, b) => a - b);
+  const gains = [...balance.gained].filter(([, count]) => count > 0);
+  const gainedCount = gains.reduce((sum, [, count]) => sum + count, 0);
+  if (moved.length > sameNewsMax || gainedCount > moved.length) {
+    const to = new Set([...moved.map((change) => change.to), ...gains.map(([nodeId]) => nodeId)]);
     news.push({
       kind: "leasesMoved",
-      count: moved.length,
-      to: to.filter((nodeId) => nodeId !== 0),
+      count: Math.max(moved.length, gainedCount),
+      to: [...to].filter((nodeId) => nodeId !== 0).sort((a, b) => a - b),
     });
     rest = rest.filter((change) => change.kind !== "leaseholderMoved");
   }

@@ -1,4 +1,9 @@
-import type { HealthState, NodeSummary, RangeTotals } from "@holo-fusion/admin-api/topology";
+import type {
+  HealthState,
+  NodeSummary,
+  RangeLayout,
+  RangeTotals,
+} from "@holo-fusion/admin-api/topology";
 import type { Evidence, NodeEvidence, RangeSummary, Topology } from "./evidence.ts";
 import {
   answers,
@@ -7,6 +12,8 @@ import {
   type Condition,
   type Convergence,
   type NodeView,
+  type RangeGroup,
+  type RangeState,
   type RangeView,
   type ReplicaView,
 } from "./view.ts";
@@ -23,6 +30,7 @@ export interface Merged {
   readonly topology: { readonly fromNode: number; readonly receivedAtMs: number } | undefined;
   readonly nodes: readonly NodeView[];
   readonly ranges: readonly RangeView[];
+  readonly unlisted: readonly RangeGroup[];
   readonly totals: RangeTotals | undefined;
   readonly isPlacementFrozen: boolean;
 }
@@ -33,7 +41,11 @@ export function merge(evidence: Evidence, nowMs: number): Merged {
   const current =
     told !== undefined && nowMs - told.receivedAtMs <= topologyFreshMs ? told : undefined;
   const nodes = mergeNodes(evidence, current?.topology, current?.receivedAtMs ?? nowMs, nowMs);
-  const conditions = new Map(nodes.map((node) => [node.nodeId, node.condition]));
+  const sight: Sight = {
+    conditions: new Map(nodes.map((node) => [node.nodeId, node.condition])),
+    isCurrent: current !== undefined,
+    hasContact: nodes.some(answers),
+  };
   return {
     clusterId:
       told === undefined || told.topology.clusterId === "" ? undefined : told.topology.clusterId,
@@ -43,12 +55,8 @@ export function merge(evidence: Evidence, nowMs: number): Merged {
         ? undefined
         : { fromNode: told.topology.answeredBy, receivedAtMs: told.receivedAtMs },
     nodes,
-    ranges: (told?.topology.ranges ?? []).map((range) =>
-      mergeRange(range, conditions, {
-        isCurrent: current !== undefined,
-        hasContact: nodes.some(answers),
-      }),
-    ),
+    ranges: (told?.topology.ranges ?? []).map((range) => mergeRange(range, sight)),
+    unlisted: mergeLayouts(told?.topology.unlisted ?? [], sight),
     totals: told?.topology.totals,
     isPlacementFrozen: told?.topology.placementFrozen ?? false,
   };
@@ -216,23 +224,22 @@ export function countsForQuorum(condition: Condition | undefined): boolean {
   return condition !== "down" && condition !== "isolated" && condition !== undefined;
 }
 
-function mergeRange(
-  range: RangeSummary,
-  conditions: ReadonlyMap<number, Condition>,
-  told: { readonly isCurrent: boolean; readonly hasContact: boolean },
-): RangeView {
-  const { isCurrent, hasContact } = told;
-  const replicas: ReplicaView[] = range.replicas
-    .map((replica) => {
-      const alive = countsForQuorum(conditions.get(replica.nodeId));
-      return { ...replica, alive, reported: replica.reported && alive && isCurrent };
-    })
-    .sort((a, b) => a.nodeId - b.nodeId);
-  const voters = replicas.filter((replica) => replica.role === "voter");
+/** What ranges are judged by. */
+interface Sight {
+  readonly conditions: ReadonlyMap<number, Condition>;
+  /** The topology is of now. */
+  readonly isCurrent: boolean;
+  /** Some node answers. */
+  readonly hasContact: boolean;
+}
+
+function stateOf(
+  { voters, leaseholder }: Omit<RangeLayout, "rangeCount">,
+  { conditions, isCurrent, hasContact }: Sight,
+): RangeState {
   const quorum = Math.floor(voters.length / 2) + 1;
-  const spare = voters.filter((replica) => replica.alive).length - quorum;
-  const leaseholderAlive =
-    range.leaseholder !== 0 && countsForQuorum(conditions.get(range.leaseholder));
+  const spare = voters.filter((nodeId) => countsForQuorum(conditions.get(nodeId))).length - quorum;
+  const leaseholderAlive = leaseholder !== 0 && countsForQuorum(conditions.get(leaseholder));
 
   // Without any answer the fault may be the console's own: nothing is said about the data then.
   let availability: Availability;
@@ -241,16 +248,36 @@ function mergeRange(
   else if (!isCurrent) availability = "unknown";
   else availability = leaseholderAlive ? "available" : "noLeaseholder";
 
+  const failuresLeft = availability === "unknown" ? undefined : Math.max(-1, spare);
+  return { leaseholder, availability, failuresLeft };
+}
+
+/** Every view goes to the browsers, and a large cluster has far fewer states than layouts. */
+function mergeLayouts(layouts: readonly RangeLayout[], sight: Sight): RangeGroup[] {
+  const groups = new Map<string, RangeGroup>();
+  for (const layout of layouts) {
+    const state = stateOf(layout, sight);
+    const key = JSON.stringify(state);
+    groups.set(key, { ...state, count: (groups.get(key)?.count ?? 0) + layout.rangeCount });
+  }
+  return [...groups.values()];
+}
+
+function mergeRange(range: RangeSummary, sight: Sight): RangeView {
+  const replicas: ReplicaView[] = range.replicas
+    .map((replica) => {
+      const alive = countsForQuorum(sight.conditions.get(replica.nodeId));
+      return { ...replica, alive, reported: replica.reported && alive && sight.isCurrent };
+    })
+    .sort((a, b) => a.nodeId - b.nodeId);
+  const voters = replicas.filter(({ role }) => role === "voter").map(({ nodeId }) => nodeId);
   return {
     rangeId: range.rangeId,
     startLabel: range.startLabel,
     endLabel: range.endLabel,
-    leaseholder: range.leaseholder,
     term: range.term,
     replicas,
-    availability,
-    failuresLeft:
-      availability === "noQuorum" ? -1 : isCurrent && hasContact ? Math.max(0, spare) : undefined,
+    ...stateOf({ voters, leaseholder: range.leaseholder }, sight),
     convergence: convergenceOf(replicas),
     readsPerSecond: range.readsPerSecond,
     writesPerSecond: range.writesPerSecond,

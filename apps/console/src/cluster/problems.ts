@@ -3,7 +3,15 @@ import type { Merged } from "./merge.ts";
 import type { Refusal } from "./refusals.ts";
 import type { Slowness } from "./service-levels.ts";
 import { countOf } from "./shards.ts";
-import { answers, rangeCountOf, topologyFreshMs, type NodeView, type RangeView } from "./view.ts";
+import {
+  answers,
+  censusOf,
+  countIn,
+  rangeCountOf,
+  topologyFreshMs,
+  type NodeView,
+  type RangeView,
+} from "./view.ts";
 
 /** Half of the clock offset at which a node stops serving (250 ms). */
 const clockOffsetWarnMs = 125;
@@ -152,16 +160,19 @@ function* look(merged: Merged, measured: Measured, nowMs: number): Generator<Fou
   const isCurrent = topology !== undefined && nowMs - topology.receivedAtMs <= topologyFreshMs;
   const counted = isCurrent ? merged.totals : undefined;
   const told = isCurrent ? ranges : [];
+  const census = censusOf(merged);
+  const seen = (kind: "noQuorum" | "noLeaseholder") =>
+    countIn(census, ({ availability }) => availability === kind);
   yield* rangesIn("noQuorum", "crit", 0, {
     listed: ranges.filter((range) => range.availability === "noQuorum"),
-    counted: countOf(counted, "unavailable"),
+    counted: Math.max(seen("noQuorum"), countOf(counted, "unavailable")),
     rangeCount,
   });
   // A range that was just split off, or whose lease moves, has its leaseholder within a moment: nobody waits long.
   const isLeaseLost = silent.length > 0;
   yield* rangesIn("noLeaseholder", "crit", isLeaseLost ? 0 : leaseMovesMs, {
     listed: ranges.filter((range) => range.availability === "noLeaseholder"),
-    counted: countOf(counted, "noLeaseholder"),
+    counted: Math.max(seen("noLeaseholder"), countOf(counted, "noLeaseholder")),
     rangeCount,
   });
 
@@ -354,7 +365,8 @@ function* rangesIn(
     readonly rangeCount: number;
   },
 ): Generator<Found> {
-  if (found.listed.length === 0) return;
+  const count = Math.max(found.listed.length, found.counted);
+  if (count === 0) return;
   yield {
     id: `ranges-${kind}`,
     tone,
@@ -362,7 +374,7 @@ function* rangesIn(
     cause: {
       kind,
       rangeIds: found.listed.map((range) => range.rangeId),
-      count: Math.max(found.listed.length, found.counted),
+      count,
       ranges: found.rangeCount,
     },
   };

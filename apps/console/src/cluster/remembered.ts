@@ -24,7 +24,7 @@ export interface RememberedEvidence extends Omit<Evidence, "nodes" | "topology">
 }
 
 type RememberedTopology = Partial<Topology> &
-  Omit<Topology, "placementFrozen" | "clusterVersion" | "ranges" | "totals"> & {
+  Omit<Topology, "placementFrozen" | "clusterVersion" | "ranges" | "totals" | "unlisted"> & {
     readonly ranges: readonly (Partial<RangeSummary> &
       Pick<RangeSummary, "replicas" | "rangeId">)[];
     readonly totals?: RangeTotals | EarlierTotals;
@@ -84,6 +84,7 @@ function topologyOf({ nodes, ranges, totals, ...topology }: RememberedTopology):
   return {
     placementFrozen: false,
     clusterVersion: 1,
+    unlisted: [],
     ...topology,
     nodes: nodes.map(nodeOf),
     ranges: ranges.map((range) => ({

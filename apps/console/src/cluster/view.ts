@@ -90,16 +90,25 @@ export type Convergence =
   | { readonly kind: "differs"; readonly nodeIds: readonly number[] }
   | { readonly kind: "partial"; readonly missing: readonly number[] };
 
-export interface RangeView {
-  readonly rangeId: number;
-  readonly startLabel: string;
-  readonly endLabel: string;
+/** How a range fares with the nodes that are there. */
+export interface RangeState {
   readonly leaseholder: number;
-  readonly term: number;
-  readonly replicas: readonly ReplicaView[];
   readonly availability: Availability;
   /** Replicas that may still fail before writes stop; undefined when unknown, -1 when they have stopped. */
   readonly failuresLeft: number | undefined;
+}
+
+/** So many ranges in one state. */
+export interface RangeGroup extends RangeState {
+  readonly count: number;
+}
+
+export interface RangeView extends RangeState {
+  readonly rangeId: number;
+  readonly startLabel: string;
+  readonly endLabel: string;
+  readonly term: number;
+  readonly replicas: readonly ReplicaView[];
   readonly convergence: Convergence;
   readonly readsPerSecond: number;
   readonly writesPerSecond: number;
@@ -121,6 +130,8 @@ export interface ClusterView {
   readonly nodes: readonly NodeView[];
   /** Those with problems first, then the busiest: some of all that `totals` counts. */
   readonly ranges: readonly RangeView[];
+  /** The other ranges, unless the node is of a release that does not tell of them. */
+  readonly unlisted: readonly RangeGroup[];
   /** Undefined when no node has told them yet. */
   readonly totals: RangeTotals | undefined;
   /** Automatic splits, merges, moves and lease transfers are stopped. */
@@ -145,11 +156,32 @@ export function rangeCountOf(view: Pick<ClusterView, "ranges" | "totals">): numb
   return Math.max(view.ranges.length, view.totals?.rangeCount ?? 0);
 }
 
-/** Ranges that do not serve now; the worst are always listed, and the totals count the rest. */
-export function notServingCount(view: Pick<ClusterView, "ranges" | "totals">): number {
-  const listed = view.ranges.filter((range) => range.availability !== "available").length;
+/** All ranges whose state is told, listed or not. */
+export function censusOf({
+  ranges,
+  unlisted,
+}: Pick<ClusterView, "ranges" | "unlisted">): RangeGroup[] {
+  const listed = ranges.map(({ leaseholder, availability, failuresLeft }) => ({
+    leaseholder,
+    availability,
+    failuresLeft,
+    count: 1,
+  }));
+  return [...listed, ...unlisted];
+}
+
+export function countIn(
+  groups: readonly RangeGroup[],
+  isMeant: (state: RangeState) => boolean = () => true,
+): number {
+  return groups.reduce((sum, group) => (isMeant(group) ? sum + group.count : sum), 0);
+}
+
+/** Ranges that do not serve now, as the console or the nodes see it. */
+export function notServingCount(view: Pick<ClusterView, "ranges" | "totals" | "unlisted">): number {
+  const seen = countIn(censusOf(view), ({ availability }) => availability !== "available");
   const { totals } = view;
-  return Math.max(listed, countOf(totals, "unavailable") + countOf(totals, "noLeaseholder"));
+  return Math.max(seen, countOf(totals, "unavailable") + countOf(totals, "noLeaseholder"));
 }
 
 /** Whether the ranges are shown from a topology of now, not from memory. */

@@ -15,7 +15,14 @@ import {
 import type { Change } from "./changes.ts";
 import type { Problem } from "./problems.ts";
 import { refusalWindowMs } from "./refusals.ts";
-import type { ClusterView, Condition, NodeView, RangeView } from "./view.ts";
+import {
+  censusOf,
+  type ClusterView,
+  type Condition,
+  type NodeView,
+  type RangeState,
+  type RangeView,
+} from "./view.ts";
 
 export interface Words {
   /** Subject, verb, since when. */
@@ -176,15 +183,17 @@ interface SomeRanges {
 }
 
 function rangesOf(problem: SomeRanges & { readonly ranges: number }): string {
-  return problem.count === 1
-    ? `Range ${problem.rangeIds[0] ?? ""}`
+  const [rangeId] = problem.rangeIds;
+  return problem.count === 1 && rangeId !== undefined
+    ? `Range ${rangeId}`
     : `${formatCount(problem.count)} of ${formatAmount(problem.ranges, "range")}`;
 }
 
 /** `shard 41`, `12 shards`. */
 function shardsOf(problem: SomeRanges): string {
-  return problem.count === 1
-    ? `shard ${problem.rangeIds[0] ?? ""}`
+  const [rangeId] = problem.rangeIds;
+  return problem.count === 1 && rangeId !== undefined
+    ? `shard ${rangeId}`
     : formatAmount(problem.count, "shard");
 }
 
@@ -260,7 +269,7 @@ function nodesWord(count: number): string {
 
 /** What the state of the ranges means to someone with data in them. */
 export function availabilityOf(view: ClusterView): string {
-  const { ranges } = view;
+  const ranges = censusOf(view);
   if (ranges.length === 0) return "Nothing is known about the data.";
   if (ranges.some((range) => range.availability === "unknown")) {
     return "Whether all data is available is not known.";
@@ -277,7 +286,7 @@ export function availabilityOf(view: ClusterView): string {
 }
 
 /** Over all ranges; undefined when unknown for one of them or when there is none. */
-export function fewestFailuresLeft(ranges: readonly RangeView[]): number | undefined {
+export function fewestFailuresLeft(ranges: readonly RangeState[]): number | undefined {
   let least: number | undefined;
   for (const range of ranges) {
     if (range.failuresLeft === undefined) return undefined;

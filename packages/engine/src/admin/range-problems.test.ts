@@ -1,6 +1,7 @@
 import { expect, test } from "vitest";
+import { sampleRange, sampleReplica, sampleTopology } from "@holo-fusion/admin-api/testing/samples";
 import type { LivenessState, NodeView, RangeView, ReplicaReport } from "#cluster/cluster-view.ts";
-import { rangeJudge } from "./range-problems.ts";
+import { rangeJudge, withWorstRanges } from "./range-problems.ts";
 
 const nothing = {
   moves: [],
@@ -80,6 +81,22 @@ test.each([
   const evidence = { ...nothing, rangeBytesMax };
   const judge = rangeJudge({ nodes: [1, 2, 3].map((id) => nodeOf(id)), answeredAtMs: 0 }, evidence);
   expect(judge.judge({ ...range, replicas })).toEqual(problems);
+});
+
+test("a list that is cut says where the other ranges stand", () => {
+  const replicas = [sampleReplica(4), sampleReplica(2), sampleReplica(5, { role: "learner" })];
+  const ranges = [
+    sampleRange(1, undefined, { leaseholder: 2, replicas }),
+    sampleRange(2, undefined, { leaseholder: 0, problems: ["noLeaseholder"] }),
+    sampleRange(3, undefined, { leaseholder: 4, replicas }),
+    sampleRange(4, undefined, { leaseholder: 2, replicas: replicas.toReversed() }),
+  ];
+  const cut = withWorstRanges(sampleTopology({ ranges }), 1);
+  expect(cut.ranges.map(({ rangeId }) => rangeId)).toEqual([2]);
+  expect(cut.unlisted).toEqual([
+    { voters: [2, 4], leaseholder: 2, rangeCount: 2 },
+    { voters: [2, 4], leaseholder: 4, rangeCount: 1 },
+  ]);
 });
 
 function reportOf(nodeId: number, sizeBytes: number, { descriptor }: RangeView): ReplicaReport {

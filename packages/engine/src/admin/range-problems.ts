@@ -5,6 +5,7 @@ import type { NodeId, RangeId } from "#base/ids.ts";
 import {
   rangeProblems,
   type Topology,
+  type RangeLayout,
   type RangeProblem,
   type RangeSummary,
   type RangeTotals,
@@ -160,10 +161,27 @@ export function totalsOf(ranges: readonly RangeSummary[]): RangeTotals {
 /** The same topology with at most so many ranges: those with the worst problems, then the busiest. */
 export function withWorstRanges(topology: Topology, rangesMax: number): Topology {
   if (topology.ranges.length <= rangesMax) return topology;
-  const kept = [...topology.ranges]
-    .sort((a, b) => rankOf(a) - rankOf(b) || loadOf(b) - loadOf(a) || a.rangeId - b.rangeId)
-    .slice(0, rangesMax);
-  return { ...topology, ranges: kept.sort((a, b) => a.rangeId - b.rangeId) };
+  const ranked = topology.ranges.toSorted(
+    (a, b) => rankOf(a) - rankOf(b) || loadOf(b) - loadOf(a) || a.rangeId - b.rangeId,
+  );
+  return {
+    ...topology,
+    ranges: ranked.slice(0, rangesMax).sort((a, b) => a.rangeId - b.rangeId),
+    unlisted: layoutsOf(ranked.slice(rangesMax)),
+  };
+}
+
+function layoutsOf(ranges: readonly RangeSummary[]): RangeLayout[] {
+  const layouts = new Map<string, Omit<RangeLayout, "rangeCount"> & { rangeCount: number }>();
+  for (const { replicas, leaseholder } of ranges) {
+    const voters = replicas
+      .filter(({ role }) => role === "voter")
+      .map(({ nodeId }) => nodeId)
+      .sort((a, b) => a - b);
+    const key = `${leaseholder}/${voters.join()}`;
+    layouts.getOrInsert(key, { voters, leaseholder, rangeCount: 0 }).rangeCount += 1;
+  }
+  return [...layouts.values()];
 }
 
 /** The place of its worst problem among all problems; behind them when it has none. */

@@ -80,6 +80,7 @@ export async function fromView(
     missingNodes: view.missingNodes,
     replicationFactor: view.replicationFactor,
     totals: totalsOf(ranges),
+    unlisted: [],
     placementFrozen: extras.placementFrozen,
     clusterVersion: extras.clusterVersion,
     splits: addUp(extras.splitHealth),

@@ -1,4 +1,4 @@
-import { rangeCountOf, type ClusterView } from "../../cluster/view.ts";
+import { censusOf, countIn, rangeCountOf, type ClusterView } from "../../cluster/view.ts";
 
 interface FailureGroup {
   readonly left: number | undefined;
@@ -6,23 +6,26 @@ interface FailureGroup {
   readonly isAtLeast: boolean;
 }
 
-/** Worst first; what is unknown comes before what is well. Ranges that are not listed are only counted, and taken for well if a listed one is. */
-export function groupsOf(view: Pick<ClusterView, "ranges" | "totals">): FailureGroup[] {
+/** Worst first; what is unknown comes before what is well. A node of an earlier release only counts the ranges that it does not list: those are taken for well if a listed one is. */
+export function groupsOf(
+  view: Pick<ClusterView, "ranges" | "totals" | "unlisted">,
+): FailureGroup[] {
   const counts = new Map<number | undefined, number>();
-  for (const { failuresLeft } of view.ranges) {
-    counts.set(failuresLeft, (counts.get(failuresLeft) ?? 0) + 1);
+  const census = censusOf(view);
+  for (const { failuresLeft, count } of census) {
+    counts.set(failuresLeft, (counts.get(failuresLeft) ?? 0) + count);
   }
   const isUnknown = counts.has(undefined);
-  const unlisted = rangeCountOf(view) - view.ranges.length;
+  const untold = rangeCountOf(view) - countIn(census);
   const groups = [...counts]
     .map(([left, count]) => ({ left, count, isAtLeast: false }))
     .sort((a, b) => (a.left ?? -0.5) - (b.left ?? -0.5));
-  if (unlisted === 0) return groups;
+  if (untold === 0) return groups;
   if (isUnknown) return [{ left: undefined, count: rangeCountOf(view), isAtLeast: false }];
   const well = groups.filter(({ left }) => (left ?? 0) >= 1);
   // The list may have been cut among those that are in danger.
-  if (well.length === 0) return [...groups, { left: undefined, count: unlisted, isAtLeast: false }];
-  const count = unlisted + well.reduce((sum, group) => sum + group.count, 0);
+  if (well.length === 0) return [...groups, { left: undefined, count: untold, isAtLeast: false }];
+  const count = untold + well.reduce((sum, group) => sum + group.count, 0);
   return [
     ...groups.filter(({ left }) => (left ?? 0) < 1),
     {

@@ -385,6 +385,7 @@ function essenceOf(view: ClusterView): string {
     view.upgrade?.nodesDone,
     view.problems.map((problem) => problem.id),
     view.nodes.map((node) => [node.nodeId, node.condition, node.version, node.detail]),
+    view.unlisted,
     view.ranges.map((range) => [
       range.rangeId,
       range.leaseholder,

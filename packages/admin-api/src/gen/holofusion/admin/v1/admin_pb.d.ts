@@ -790,6 +790,13 @@ export declare type Topology = Message<"holofusion.admin.v1.Topology"> & {
    * @generated from field: uint32 cluster_version = 11;
    */
   clusterVersion: number;
+
+  /**
+   * Where the ranges stand that `ranges` leaves out. Earlier releases do not tell.
+   *
+   * @generated from field: repeated holofusion.admin.v1.RangeLayout unlisted = 12;
+   */
+  unlisted: RangeLayout[];
 };
 
 /**
@@ -797,6 +804,38 @@ export declare type Topology = Message<"holofusion.admin.v1.Topology"> & {
  * Use `create(TopologySchema)` to create a new message.
  */
 export declare const TopologySchema: GenMessage<Topology>;
+
+/**
+ * Ranges that have their voters and their lease on the same nodes.
+ *
+ * @generated from message holofusion.admin.v1.RangeLayout
+ */
+export declare type RangeLayout = Message<"holofusion.admin.v1.RangeLayout"> & {
+  /**
+   * Ascending.
+   *
+   * @generated from field: repeated uint32 voters = 1;
+   */
+  voters: number[];
+
+  /**
+   * 0 when they have none.
+   *
+   * @generated from field: uint32 leaseholder = 2;
+   */
+  leaseholder: number;
+
+  /**
+   * @generated from field: uint32 range_count = 3;
+   */
+  rangeCount: number;
+};
+
+/**
+ * Describes the message holofusion.admin.v1.RangeLayout.
+ * Use `create(RangeLayoutSchema)` to create a new message.
+ */
+export declare const RangeLayoutSchema: GenMessage<RangeLayout>;
 
 /**
  * @generated from message holofusion.admin.v1.SplitFigures
