@@ -6,7 +6,7 @@ import type { Clock } from "#runtime/ports.ts";
 import type { CatalogNames } from "./catalog-names.ts";
 import type { KeyNames } from "./key-names.ts";
 import { ClusterSnapshot, type Operations } from "./cluster-snapshot.ts";
-import { fromView } from "./topology-from-view.ts";
+import { fromView, summarizeNode } from "./topology-from-view.ts";
 import type { Topology } from "@holo-fusion/admin-api/topology";
 
 /** How long a topology waits for a node. One that is slower is named as missing. */
@@ -15,6 +15,11 @@ const reportDeadlineMs = 500;
 const shareMsMin = 100;
 /** Of the time, at most one part in so many goes into looking. */
 const restFactor = 10;
+/** The same for a watcher while nothing changes but figures, as long as those do not get older than this. */
+const quietRestFactor = 50;
+const quietShareMsMax = 3_000;
+/** What a range costs the nodes that report on it, and this one before it starts its clock. */
+const rangeCostMs = 0.015;
 
 export interface ClusterReaderOptions {
   readonly clock: Clock;
@@ -37,29 +42,38 @@ export class ClusterReader {
   readonly #options: ClusterReaderOptions;
   #latest: Looked | undefined;
   #costMs = 0;
+  /** Nothing is known to have changed since the latest look began. */
+  #isQuiet = false;
 
   constructor(options: ClusterReaderOptions) {
     this.#options = options;
   }
 
-  /** A snapshot that may be a little old. */
-  snapshot(): Promise<ClusterSnapshot> {
+  /** A snapshot that may be a little old. A watcher, who calls `expire` after each change, may get an older one. */
+  snapshot({ isWatcher = false } = {}): Promise<ClusterSnapshot> {
     const nowMs = this.#options.clock.monotonicMs();
-    const shareMs = Math.max(shareMsMin, this.#costMs * restFactor);
+    const quietMs =
+      isWatcher && this.#isQuiet ? Math.min(quietShareMsMax, this.#costMs * quietRestFactor) : 0;
+    const shareMs = Math.max(shareMsMin, this.#costMs * restFactor, quietMs);
     if (this.#latest !== undefined && nowMs - this.#latest.atMs < shareMs) {
       return this.#latest.snapshot;
     }
     const snapshot = this.#observe(this.#options.names.current());
     this.#latest = { atMs: nowMs, snapshot };
+    this.#isQuiet = true;
     return snapshot;
   }
 
-  async topology(): Promise<Topology> {
-    return (await this.snapshot()).topology;
+  /** The nodes are of this moment: with the heartbeats of a shared snapshot, a dead node would seem to be heard still. */
+  async topology(rangesMax: number, asker = { isWatcher: false }): Promise<Topology> {
+    const topology = (await this.snapshot(asker)).withWorstRanges(rangesMax);
+    const { clock, cluster } = this.#options;
+    return { ...topology, answeredAtMs: clock.wallMs(), nodes: cluster.nodes().map(summarizeNode) };
   }
 
   /** Something has changed: what was assembled before it is no answer any more, unless it was dear. */
   expire(): void {
+    this.#isQuiet = false;
     if (this.#costMs < shareMsMin / restFactor) this.forget();
   }
 
@@ -102,7 +116,7 @@ export class ClusterReader {
       },
       clock,
     );
-    this.#costMs = clock.monotonicMs() - startedAtMs;
+    this.#costMs = Math.max(clock.monotonicMs() - startedAtMs, view.ranges.length * rangeCostMs);
     return new ClusterSnapshot({ topology, moves, merges, splitHealth, names: keyNames });
   }
 }

@@ -10,6 +10,7 @@ import type { JobView } from "#jobs/job-view.ts";
 import type { SessionOperations } from "./activity.ts";
 import type { BreakerService } from "./breaker-service.ts";
 import type { KeyNames } from "./key-names.ts";
+import { withWorstRanges } from "./range-problems.ts";
 import { rangeSpan } from "./range-span.ts";
 import type { StoreService } from "./store-service.ts";
 import type { JobControl } from "@holo-fusion/admin-api/action";
@@ -56,6 +57,7 @@ export class ClusterSnapshot {
   readonly #ranges: ReadonlyMap<RangeId, RangeSummary>;
   readonly #nodes: ReadonlyMap<NodeId, NodeSummary>;
   #inKeyOrder: readonly RangeSummary[] | undefined;
+  #cut: { readonly rangesMax: number; readonly topology: Topology } | undefined;
 
   constructor({ topology, moves, merges, splitHealth, names }: SnapshotParts) {
     this.topology = topology;
@@ -65,6 +67,14 @@ export class ClusterSnapshot {
     this.names = names;
     this.#ranges = new Map(topology.ranges.map((range) => [range.rangeId, range]));
     this.#nodes = new Map(topology.nodes.map((node) => [node.nodeId, node]));
+  }
+
+  /** A watcher gets the same several times. */
+  withWorstRanges(rangesMax: number): Topology {
+    if (this.#cut?.rangesMax !== rangesMax) {
+      this.#cut = { rangesMax, topology: withWorstRanges(this.topology, rangesMax) };
+    }
+    return this.#cut.topology;
   }
 
   range(rangeId: RangeId): RangeSummary | undefined {

@@ -48,6 +48,7 @@ const figures: ProcessFigures = {
 function start(
   isMembershipKnown = true,
   { operations }: Pick<AdminOperations, "operations"> = adminOperations(),
+  rangeCount = 1,
 ) {
   const runtime = simRuntime(5);
   const handlers = new Set<() => void>();
@@ -57,7 +58,6 @@ function start(
     nodeId: 1,
     replicationFactor: 3,
     nodes: () => [self],
-    localReplicas: () => [],
     isMembershipKnown,
     rangeService: () => ({ rangeCount: 1, unservedCount: 0, isSystemServed: true }),
     topology(): Promise<TopologyView> {
@@ -67,33 +67,32 @@ function start(
         answeredBy: 1,
         answeredAtMs: runtime.clock.wallMs(),
         nodes: [],
-        ranges: [
-          {
-            descriptor: {
-              rangeId: 1,
-              generation: asked,
-              span: { start: new Uint8Array(0), end: Uint8Array.of(2, 7) },
-              replicas: [],
-              nextReplicaId: 3,
-            },
-            leaseholder: 2,
-            term: 4,
-            replicas: [
-              {
-                nodeId: 2,
-                replicaId: 2,
-                role: "demoting",
-                isLeaseholder: true,
-                report: undefined,
-                problem: "no answer",
-              },
-            ],
-            votersWanted: 3,
-            failuresLeft: 1,
-            readsPerSecond: 0,
-            writesPerSecond: 0,
+        reportedAtMs: new Map(),
+        ranges: Array.from({ length: rangeCount }, (_, at) => ({
+          descriptor: {
+            rangeId: at + 1,
+            generation: asked,
+            span: { start: new Uint8Array(0), end: Uint8Array.of(2, 7) },
+            replicas: [],
+            nextReplicaId: 3,
           },
-        ],
+          leaseholder: 2,
+          term: 4,
+          replicas: [
+            {
+              nodeId: 2,
+              replicaId: 2,
+              role: "demoting",
+              isLeaseholder: true,
+              report: undefined,
+              problem: "no answer",
+            },
+          ],
+          votersWanted: 3,
+          failuresLeft: 1,
+          readsPerSecond: 0,
+          writesPerSecond: 0,
+        })),
         missingNodes: [2],
         replicationFactor: 3,
       });
@@ -220,4 +219,27 @@ test("a watch pushes at once, on each interval, soon after a change, and ends wi
   ending.abort();
   await watching;
   expect(handlers.size).toBe(0);
+});
+
+test("a shared topology has the nodes and the time of its answer", async () => {
+  const { admin, asked, runtime } = start();
+  const first = await admin.topology({ rangesMax: 100 });
+  await runtime.clock.time.runFor(50);
+  const second = await admin.topology({ rangesMax: 100 });
+  expect([asked(), second.answeredAtMs - first.answeredAtMs]).toEqual([1, 50]);
+  expect(second.nodes.map(({ nodeId }) => nodeId)).toEqual([1]);
+});
+
+test("a watch of thousands of ranges looks at them every 3 s, and sooner after a change", async () => {
+  const { admin, runtime, change, asked } = start(true, adminOperations(), 5_000);
+  const ending = new AbortController();
+  const watch = admin.watchTopology({ intervalMs: 500, rangesMax: 1, signal: ending.signal });
+  const pushes = Array.fromAsync(watch);
+  await runtime.clock.time.runFor(4_200);
+  expect(asked()).toBe(2);
+  change();
+  await runtime.clock.time.runFor(100);
+  expect(asked()).toBe(3);
+  ending.abort();
+  expect(await pushes).toHaveLength(10);
 });

@@ -26,7 +26,6 @@ import { listOperations } from "./operation-list.ts";
 import type { RangeDetail, RangePage, RangeQuery } from "@holo-fusion/admin-api/range";
 import { bucketCount, bucketMs, type RangeHistory } from "./range-history.ts";
 import { listRanges } from "./range-list.ts";
-import { withWorstRanges } from "./range-problems.ts";
 import { readRange } from "./range-reader.ts";
 import type { Operations } from "./cluster-snapshot.ts";
 import { buildLocks, buildSessions } from "./session-lists.ts";
@@ -114,8 +113,8 @@ export class NodeAdmin implements AdminApi {
     return this.#options.node.probe();
   }
 
-  async topology({ rangesMax }: TopologyOptions): Promise<Topology> {
-    return withWorstRanges(await this.#reader.topology(), rangesMax);
+  topology({ rangesMax }: TopologyOptions): Promise<Topology> {
+    return this.#reader.topology(rangesMax);
   }
 
   async *watchTopology(options: WatchOptions): AsyncIterable<Topology> {
@@ -124,7 +123,7 @@ export class NodeAdmin implements AdminApi {
     const changes = new ChangeWait(clock, cluster, signal);
     try {
       while (!signal.aborted) {
-        yield await this.topology({ rangesMax });
+        yield await this.#reader.topology(rangesMax, { isWatcher: true });
         // A change must not be answered with what was assembled before it.
         if (await changes.wait(intervalMs)) this.#reader.expire();
       }

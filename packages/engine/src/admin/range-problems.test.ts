@@ -84,12 +84,12 @@ test.each([
 });
 
 test("a list that is cut says where the other ranges stand", () => {
-  const replicas = [sampleReplica(4), sampleReplica(2), sampleReplica(5, { role: "learner" })];
+  const replicas = [sampleReplica(2), sampleReplica(4), sampleReplica(5, { role: "learner" })];
   const ranges = [
     sampleRange(1, undefined, { leaseholder: 2, replicas }),
     sampleRange(2, undefined, { leaseholder: 0, problems: ["noLeaseholder"] }),
     sampleRange(3, undefined, { leaseholder: 4, replicas }),
-    sampleRange(4, undefined, { leaseholder: 2, replicas: replicas.toReversed() }),
+    sampleRange(4, undefined, { leaseholder: 2, replicas }),
   ];
   const cut = withWorstRanges(sampleTopology({ ranges }), 1);
   expect(cut.ranges.map(({ rangeId }) => rangeId)).toEqual([2]);
@@ -114,7 +114,6 @@ function reportOf(nodeId: number, sizeBytes: number, { descriptor }: RangeView):
     sizeBytes,
     readsPerSecond: 0,
     writesPerSecond: 0,
-    reportedAtMs: 0,
     descriptor,
   };
 }

@@ -171,14 +171,17 @@ export function withWorstRanges(topology: Topology, rangesMax: number): Topology
   };
 }
 
+/** The replicas of a summary are in the order of their nodes. */
 function layoutsOf(ranges: readonly RangeSummary[]): RangeLayout[] {
   const layouts = new Map<string, Omit<RangeLayout, "rangeCount"> & { rangeCount: number }>();
   for (const { replicas, leaseholder } of ranges) {
-    const voters = replicas
-      .filter(({ role }) => role === "voter")
-      .map(({ nodeId }) => nodeId)
-      .sort((a, b) => a - b);
-    const key = `${leaseholder}/${voters.join()}`;
+    const voters: NodeId[] = [];
+    let key = String(leaseholder);
+    for (const { role, nodeId } of replicas) {
+      if (role !== "voter") continue;
+      voters.push(nodeId);
+      key += ` ${nodeId}`;
+    }
     layouts.getOrInsert(key, { voters, leaseholder, rangeCount: 0 }).rangeCount += 1;
   }
   return [...layouts.values()];

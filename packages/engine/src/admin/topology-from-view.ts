@@ -51,6 +51,14 @@ export interface TopologyExtras {
   readonly rangeBytesMax: number;
 }
 
+/** Only the times of its reports change: a node that says the same again confirms them. */
+interface Summarized extends RangeSummary {
+  readonly replicas: readonly (Omit<ReplicaSummary, "reportedAtMs"> & { reportedAtMs: number })[];
+}
+
+/** The summaries that were made of views, by the names in them. Most ranges of a large cluster are as they were a second ago. */
+const summaries = new WeakMap<KeyNames, WeakMap<RangeView, Summarized>>();
+
 /**
  * The cluster's view in the words that operators use. With many ranges it lets other work run now and
  * then.
@@ -66,9 +74,18 @@ export async function fromView(
     names: extras.names,
     rates: extras.conflictRates,
   };
+  const made = summaries.getOrInsertComputed(extras.names, () => new WeakMap());
   const ranges: RangeSummary[] = [];
   for (const range of view.ranges) {
-    ranges.push(summarizeRange(range, context));
+    let summary = made.get(range);
+    if (summary === undefined || !stillHolds(summary, range, context)) {
+      summary = summarizeRange(range, context);
+      made.set(range, summary);
+    }
+    for (const replica of summary.replicas) {
+      if (replica.reported) replica.reportedAtMs = view.reportedAtMs.get(replica.nodeId) ?? 0;
+    }
+    ranges.push(summary);
     if (ranges.length % rangesPerTurn === 0) await clock.yield();
   }
   return {
@@ -154,10 +171,25 @@ interface SummaryContext {
   readonly rates: ReadonlyMap<RangeId, number>;
 }
 
+/** Compares what a summary has from elsewhere than its view and the names. */
+function stillHolds(
+  { rangeId, problems, operation, conflictsPerSecond }: RangeSummary,
+  view: RangeView,
+  { judge, operations, rates }: SummaryContext,
+): boolean {
+  const found = judge.judge(view);
+  return (
+    found.length === problems.length &&
+    found.every((problem, at) => problem === problems[at]) &&
+    operation === (operations.get(rangeId) ?? "") &&
+    conflictsPerSecond === (rates.get(rangeId) ?? 0)
+  );
+}
+
 function summarizeRange(
   view: RangeView,
   { judge, operations, names, rates }: SummaryContext,
-): RangeSummary {
+): Summarized {
   const { descriptor } = view;
   const reports = view.replicas.flatMap(({ report }) => (report === undefined ? [] : [report]));
   const holder = reports.find(({ isLeaseholder }) => isLeaseholder);
@@ -183,7 +215,7 @@ function summarizeRange(
         appliedIndex: report?.appliedIndex ?? 0,
         lastIndex: report?.lastIndex ?? 0,
         raftState: report?.raftState ?? "",
-        reportedAtMs: report?.reportedAtMs ?? 0,
+        reportedAtMs: 0,
         error: report === undefined ? (replica.problem ?? "Unknown") : "",
       };
     }),

@@ -5,7 +5,6 @@ import type { HlcClock } from "#range/hlc-clock.ts";
 import type { NodeReplicas } from "#range/node-replicas.ts";
 import type { Calls } from "#runtime/calls.ts";
 import type { Disk, Network, Runtime } from "#runtime/ports.ts";
-import type { ClusterView } from "./cluster-view.ts";
 import { Entrance } from "./entrance.ts";
 import { labelFolder } from "./folder-label.ts";
 import {
@@ -93,7 +92,7 @@ export interface NodeLoad {
  */
 export class ClusterNode implements JoinServer {
   readonly directory: RangeDirectory;
-  readonly view: ClusterView;
+  readonly view: LocalClusterView;
   readonly settings: ClusterSettings;
   readonly version: ClusterVersion;
   readonly knobs: LiveKnobs;
@@ -181,7 +180,7 @@ export class ClusterNode implements JoinServer {
       },
     });
     this.#splitQueue = new SplitQueue({ runtime, stores, splits: this.splits, knobs });
-    this.#reports = new ReplicaReports({ clock, nodeId, stores, calls });
+    this.#reports = new ReplicaReports({ clock, random: runtime.random, nodeId, stores, calls });
     this.#publisher = new MetaPublisher({ runtime, stores });
     const parts = {
       ...options,
@@ -412,6 +411,7 @@ export class ClusterNode implements JoinServer {
     this.#collector.close();
     this.#nodeService.close();
     this.#reports.close();
+    this.view.close();
     this.#members.close();
     const knobsClosed = this.knobs.close();
     this.settings.close();

@@ -50,8 +50,6 @@ export interface ReplicaReport {
   readonly sizeBytes: number;
   readonly readsPerSecond: number;
   readonly writesPerSecond: number;
-  /** By the reporting node's wall clock. */
-  readonly reportedAtMs: number;
   readonly descriptor: RangeDescriptor;
 }
 
@@ -84,7 +82,10 @@ export interface TopologyView {
   readonly answeredBy: NodeId;
   readonly answeredAtMs: number;
   readonly nodes: readonly NodeView[];
+  /** By their numbers. One that has not changed since a recent topology is mostly the same object as there. */
   readonly ranges: readonly RangeView[];
+  /** When each node has answered, by its own wall clock. */
+  readonly reportedAtMs: ReadonlyMap<NodeId, number>;
   /** Nodes that were asked and did not answer in time. */
   readonly missingNodes: readonly NodeId[];
   readonly replicationFactor: number;
@@ -104,8 +105,6 @@ export interface ClusterView {
   readonly replicationFactor: number;
   /** Answered from memory, in the order of the nodes' numbers. */
   nodes(): readonly NodeView[];
-  /** This node's replicas. */
-  localReplicas(): readonly ReplicaReport[];
   /** Asks all nodes for their replicas' reports; what does not answer within the deadline is named. */
   topology(options: { readonly deadlineMs: number }): Promise<TopologyView>;
   /** Which ranges have a leaseholder that can be reached. Cheap, however many ranges there are. */

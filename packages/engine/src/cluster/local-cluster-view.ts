@@ -7,9 +7,6 @@ import type {
   LivenessState,
   NodeState,
   NodeView,
-  RangeView,
-  ReplicaReport,
-  ReplicaView,
   TopologyView,
 } from "./cluster-view.ts";
 import type { LivenessTable } from "./liveness-table.ts";
@@ -17,7 +14,11 @@ import type { Members } from "./members.ts";
 import type { NodeRecord } from "./node-record.ts";
 import type { RangeDirectory } from "./range-directory.ts";
 import { RangeServiceWatch, type RangeService } from "./range-service.ts";
-import type { ReplicaReports } from "./replica-reports.ts";
+import { rangeViewsOf, type RangeViews } from "./range-views.ts";
+import type { NodeReports, ReplicaReports } from "./replica-reports.ts";
+
+/** The next topology is made from the last one, which takes megabytes where there are thousands of ranges. */
+const viewsKeptMs = 30_000;
 
 export interface LocalClusterViewOptions {
   readonly clock: Clock;
@@ -38,6 +39,9 @@ export class LocalClusterView implements ClusterView {
   readonly nodeId: NodeId;
   readonly #options: LocalClusterViewOptions;
   readonly #service: RangeServiceWatch;
+  #views: RangeViews | undefined;
+  #cancelForgetting: Cancel | undefined;
+  #isClosed = false;
 
   constructor(options: LocalClusterViewOptions) {
     this.#options = options;
@@ -73,35 +77,43 @@ export class LocalClusterView implements ClusterView {
     });
   }
 
-  localReplicas(): readonly ReplicaReport[] {
-    return this.#options.reports.local();
-  }
-
-  async topology(options: { readonly deadlineMs: number }): Promise<TopologyView> {
-    const { clock, members, reports } = this.#options;
-    const found = [...reports.local()];
-    const missing: NodeId[] = [];
-    const others = members.all.filter(
-      ({ nodeId, membership }) => nodeId !== this.nodeId && membership !== "removed",
+  async topology({ deadlineMs }: { readonly deadlineMs: number }): Promise<TopologyView> {
+    const { clock, directory, members, reports, votersWanted } = this.#options;
+    const others = members.all
+      .filter(({ nodeId, membership }) => nodeId !== this.nodeId && membership !== "removed")
+      .map(({ nodeId }) => nodeId);
+    const asked = [this.nodeId, ...others];
+    const answers = await Promise.allSettled(
+      asked.map((nodeId) =>
+        reports.of(nodeId, deadlineMs, this.#views?.sources.reports.get(nodeId)),
+      ),
     );
-    await Promise.all(
-      others.map(async ({ nodeId }) => {
-        try {
-          found.push(...(await reports.of(nodeId, options.deadlineMs)));
-        } catch {
-          missing.push(nodeId);
-        }
-      }),
-    );
+    const found = new Map<NodeId, NodeReports>();
+    for (const [at, nodeId] of asked.entries()) {
+      const answer = answers[at];
+      if (answer?.status === "fulfilled") found.set(nodeId, answer.value);
+      else if (nodeId === this.nodeId) throw answer?.reason;
+    }
+    const missing = others.filter((nodeId) => !found.has(nodeId)).sort((a, b) => a - b);
+    const located = new Map<RangeId, RangeDescriptor>();
+    for (const { descriptor } of directory.locations) located.set(descriptor.rangeId, descriptor);
+    const views = rangeViewsOf({ located, reports: found, missing }, votersWanted, this.#views);
+    this.#keep(views);
     return {
       clusterId: this.clusterId,
       answeredBy: this.nodeId,
       answeredAtMs: clock.wallMs(),
       nodes: this.nodes(),
-      ranges: this.#ranges(found, missing),
-      missingNodes: missing.sort((a, b) => a - b),
+      ranges: [...views.byRange].sort((a, b) => a[0] - b[0]).map(([, view]) => view),
+      reportedAtMs: new Map(found.entries().map(([nodeId, { atMs }]) => [nodeId, atMs])),
+      missingNodes: missing,
       replicationFactor: this.replicationFactor,
     };
+  }
+
+  close(): void {
+    this.#isClosed = true;
+    this.#cancelForgetting?.();
   }
 
   rangeService(): RangeService {
@@ -116,6 +128,15 @@ export class LocalClusterView implements ClusterView {
     };
   }
 
+  #keep(views: RangeViews): void {
+    if (this.#isClosed) return;
+    this.#views = views;
+    this.#cancelForgetting?.();
+    this.#cancelForgetting = this.#options.clock.after(viewsKeptMs, () => {
+      this.#views = undefined;
+    });
+  }
+
   #self(record: NodeView["record"]): NodeView {
     return {
       record,
@@ -128,73 +149,10 @@ export class LocalClusterView implements ClusterView {
       roundTripMs: 0,
     };
   }
-
-  #ranges(reports: readonly ReplicaReport[], missing: readonly NodeId[]): readonly RangeView[] {
-    const descriptors = new Map<RangeId, RangeDescriptor>();
-    const known = [
-      ...this.#options.directory.locations.map(({ descriptor }) => descriptor),
-      ...reports.map(({ descriptor }) => descriptor),
-    ];
-    for (const descriptor of known) {
-      const other = descriptors.get(descriptor.rangeId);
-      if (other === undefined || other.generation < descriptor.generation) {
-        descriptors.set(descriptor.rangeId, descriptor);
-      }
-    }
-    const byRange = new Map<RangeId, ReplicaReport[]>();
-    for (const report of reports) {
-      const others = byRange.get(report.rangeId);
-      if (others === undefined) byRange.set(report.rangeId, [report]);
-      else others.push(report);
-    }
-    return [...descriptors.values()]
-      .sort((a, b) => a.rangeId - b.rangeId)
-      .map((descriptor) => this.#range(descriptor, byRange.get(descriptor.rangeId) ?? [], missing));
-  }
-
-  #range(
-    descriptor: RangeDescriptor,
-    reports: readonly ReplicaReport[],
-    missing: readonly NodeId[],
-  ): RangeView {
-    const holder = reports.find(({ isLeaseholder }) => isLeaseholder);
-    const replicas = descriptor.replicas.map((replica): ReplicaView => {
-      const report = reports.find(({ nodeId }) => nodeId === replica.nodeId);
-      return {
-        ...replica,
-        isLeaseholder: holder?.nodeId === replica.nodeId,
-        report,
-        problem:
-          report !== undefined
-            ? undefined
-            : missing.includes(replica.nodeId)
-              ? "no answer"
-              : "no replica yet",
-      };
-    });
-    return {
-      descriptor,
-      leaseholder: holder?.nodeId ?? 0,
-      term: Math.max(0, ...reports.map(({ term }) => term)),
-      replicas,
-      votersWanted: this.#options.votersWanted(descriptor.span),
-      failuresLeft: failuresLeft(replicas),
-      readsPerSecond: holder?.readsPerSecond ?? 0,
-      writesPerSecond: holder?.writesPerSecond ?? 0,
-    };
-  }
 }
 
 function stateOf({ membership, isDraining }: NodeRecord, liveness: LivenessState): NodeState {
   if (membership === "removed") return "decommissioned";
   if (membership === "decommissioning") return "decommissioning";
   return isDraining && liveness === "live" ? "draining" : liveness;
-}
-
-/** How many more voters may go before a majority is gone; a voter that did not report is gone. */
-function failuresLeft(replicas: readonly ReplicaView[]): number {
-  const voters = replicas.filter(({ role }) => role !== "learner");
-  const up = voters.filter(({ report }) => report !== undefined).length;
-  const quorum = Math.floor(voters.length / 2) + 1;
-  return Math.max(-1, up - quorum);
 }

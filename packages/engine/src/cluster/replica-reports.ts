@@ -1,17 +1,23 @@
-import { ByteReader, MalformedBytes } from "#base/byte-reader.ts";
-import { ByteWriter } from "#base/byte-writer.ts";
-import type { NodeId } from "#base/ids.ts";
-import { readRangeDescriptor, writeRangeDescriptor } from "#range/range-descriptor.ts";
+import type { NodeId, RangeId } from "#base/ids.ts";
 import type { Replica } from "#range/replica.ts";
 import type { NodeReplicas } from "#range/node-replicas.ts";
 import type { Calls } from "#runtime/calls.ts";
-import type { Cancel, Clock } from "#runtime/ports.ts";
+import type { Cancel, Clock, Random } from "#runtime/ports.ts";
 import type { ReplicaReport } from "./cluster-view.ts";
+import {
+  decodeAnswer,
+  decodeQuestion,
+  encodeAnswer,
+  encodeQuestion,
+  noMark,
+  type ReportsAnswer,
+  type ReportsMark,
+} from "./report-format.ts";
 
 const reportMethod = "cluster.replicas";
 const sampleMs = 1_000;
-const formatVersion = 1;
-const raftStates = ["leader", "candidate", "follower", "learner"] as const;
+/** About 2 ms of work. */
+const replicasPerTurn = 1_000;
 
 interface Rates {
   reads: number;
@@ -20,22 +26,46 @@ interface Rates {
   writesPerSecond: number;
 }
 
+/** What a node has said of all its replicas. A report that has not changed is the same object as before. */
+export interface NodeReports {
+  readonly mark: ReportsMark;
+  /** By that node's wall clock. */
+  readonly atMs: number;
+  readonly byRange: ReadonlyMap<RangeId, ReplicaReport>;
+}
+
 export interface ReplicaReportsOptions {
   readonly clock: Clock;
+  readonly random: Random;
   readonly nodeId: NodeId;
   readonly stores: NodeReplicas;
   readonly calls: Calls;
 }
 
-/** This node's replicas' accounts of themselves, and those of other nodes on request. */
+/**
+ * This node's replicas' accounts of themselves, and those of other nodes on request. A console asks each second, and few of
+ * thousands of replicas change in that time. So an asker gets only what has changed since its last answer.
+ */
 export class ReplicaReports {
   readonly #options: ReplicaReportsOptions;
   readonly #rates = new WeakMap<Replica, Rates>();
+  /** Each replica's last report, with the revision that brought it. */
+  readonly #held = new Map<
+    RangeId,
+    { readonly report: ReplicaReport; readonly revision: number }
+  >();
+  #run: number | undefined;
+  #revision = 0;
+  /** The last revision that took a replica away. An answer cannot say that, so who asks from before it gets all. */
+  #removedAt = 0;
   #stop: Cancel | undefined;
 
   constructor(options: ReplicaReportsOptions) {
     this.#options = options;
-    options.calls.handle(reportMethod, () => Promise.resolve(encodeReports(this.local())));
+    options.calls.handle(reportMethod, async (_from, payload) => {
+      const question = decodeQuestion(payload);
+      return encodeAnswer(await this.#answer(question ?? noMark), question);
+    });
   }
 
   start(): void {
@@ -48,25 +78,65 @@ export class ReplicaReports {
     this.#stop?.();
   }
 
-  local(): readonly ReplicaReport[] {
-    const reports: ReplicaReport[] = [];
-    for (const replica of this.#options.stores.replicas) {
-      const report = this.#report(replica);
-      if (report !== undefined) reports.push(report);
-    }
-    return reports;
+  /** `before` is any earlier result for that node. Rejects when another node does not answer in time. */
+  async of(node: NodeId, timeoutMs: number, before: NodeReports | undefined): Promise<NodeReports> {
+    const { calls, nodeId } = this.#options;
+    const since = before?.mark ?? noMark;
+    const { mark, isWhole, atMs, reports } =
+      node === nodeId
+        ? await this.#answer(since)
+        : decodeAnswer(await calls.call(node, reportMethod, encodeQuestion(since), { timeoutMs }));
+    const kept = isWhole ? undefined : before?.byRange;
+    if (kept !== undefined && reports.length === 0) return { mark, atMs, byRange: kept };
+    const byRange = new Map(kept);
+    for (const report of reports) byRange.set(report.rangeId, report);
+    return { mark, atMs, byRange };
   }
 
-  /** Rejects when the node does not answer in time. */
-  async of(node: NodeId, timeoutMs: number): Promise<readonly ReplicaReport[]> {
-    const answer = await this.#options.calls.call(node, reportMethod, new Uint8Array(0), {
-      timeoutMs,
-    });
-    return decodeReports(answer);
+  async #answer(since: ReportsMark): Promise<ReportsAnswer> {
+    const { clock, random, stores } = this.#options;
+    for (const [at, replica] of [...stores.unsorted()].entries()) {
+      if (at > 0 && at % replicasPerTurn === 0) await clock.yield();
+      this.#look(replica);
+    }
+    this.#matchDescriptors();
+    const run = (this.#run ??= 1 + random.integer(2 ** 48));
+    const isWhole = since.run !== run || since.revision < this.#removedAt;
+    const reports: ReplicaReport[] = [];
+    for (const { report, revision } of this.#held.values()) {
+      if (isWhole || revision > since.revision) reports.push(report);
+    }
+    return { mark: { run, revision: this.#revision }, isWhole, atMs: clock.wallMs(), reports };
+  }
+
+  /** In one go, so that the spans of an answer are of one moment, although a range was split or merged during a pause. */
+  #matchDescriptors(): void {
+    const { stores } = this.#options;
+    let count = 0;
+    for (const replica of stores.unsorted()) {
+      const { descriptor, rangeId } = replica;
+      if (descriptor === undefined) continue;
+      count += 1;
+      if (this.#held.get(rangeId)?.report.descriptor !== descriptor) this.#look(replica);
+    }
+    if (count === this.#held.size) return;
+    for (const rangeId of this.#held.keys()) {
+      if (stores.replica(rangeId)?.descriptor === undefined) this.#held.delete(rangeId);
+    }
+    this.#removedAt = ++this.#revision;
+  }
+
+  #look(replica: Replica): void {
+    const report = replica.isClosed ? undefined : this.#report(replica);
+    if (report === undefined) return;
+    const held = this.#held.get(report.rangeId);
+    if (held !== undefined && isSame(held.report, report)) return;
+    // A copy, or V8 would see the objects of `#report` survive, and make all of them in its old generation.
+    this.#held.set(report.rangeId, { report: { ...report }, revision: ++this.#revision });
   }
 
   #report(replica: Replica): ReplicaReport | undefined {
-    const { clock, nodeId, stores } = this.#options;
+    const { nodeId, stores } = this.#options;
     const { descriptor, raft, rangeId, replicaId } = replica;
     if (descriptor === undefined) return undefined;
     const { liveKeys, liveBytes } = stores.statistics(rangeId);
@@ -85,7 +155,6 @@ export class ReplicaReports {
       sizeBytes: liveBytes,
       readsPerSecond: rates?.readsPerSecond ?? 0,
       writesPerSecond: rates?.writesPerSecond ?? 0,
-      reportedAtMs: clock.wallMs(),
       descriptor,
     };
   }
@@ -116,60 +185,19 @@ function raftStateOf({ raft }: Replica): ReplicaReport["raftState"] {
   return raft.role === "follower" ? "follower" : "candidate";
 }
 
-export function encodeReports(reports: readonly ReplicaReport[]): Uint8Array {
-  const writer = new ByteWriter().u8(formatVersion).varint(reports.length);
-  for (const report of reports) {
-    writer
-      .varint(report.rangeId)
-      .varint(report.nodeId)
-      .varint(report.replicaId)
-      .u8(raftStates.indexOf(report.raftState))
-      .boolean(report.isLeaseholder)
-      .varint(report.term)
-      .varint(report.appliedIndex)
-      .varint(report.commitIndex)
-      .varint(report.lastIndex)
-      .varint(report.recordCount)
-      .varint(report.sizeBytes)
-      .f64(report.readsPerSecond)
-      .f64(report.writesPerSecond)
-      .varint(report.reportedAtMs);
-    writeRangeDescriptor(writer, report.descriptor);
-  }
-  return writer.finish();
-}
-
-export function decodeReports(bytes: Uint8Array): readonly ReplicaReport[] {
-  const reader = new ByteReader(bytes);
-  const format = reader.u8();
-  if (format !== formatVersion) throw new MalformedBytes(`replica report format ${format}`);
-  const reports: ReplicaReport[] = [];
-  for (let count = reader.varint(); count > 0; count--) reports.push(readReport(reader));
-  reader.expectEnd();
-  return reports;
-}
-
-function readReport(reader: ByteReader): ReplicaReport {
-  const rangeId = reader.varint();
-  const nodeId = reader.varint();
-  const replicaId = reader.varint();
-  const raftState = raftStates[reader.u8()];
-  if (raftState === undefined) throw new MalformedBytes("raft state");
-  return {
-    rangeId,
-    nodeId,
-    replicaId,
-    raftState,
-    isLeaseholder: reader.boolean(),
-    term: reader.varint(),
-    appliedIndex: reader.varint(),
-    commitIndex: reader.varint(),
-    lastIndex: reader.varint(),
-    recordCount: reader.varint(),
-    sizeBytes: reader.varint(),
-    readsPerSecond: reader.f64(),
-    writesPerSecond: reader.f64(),
-    reportedAtMs: reader.varint(),
-    descriptor: readRangeDescriptor(reader),
-  };
+function isSame(a: ReplicaReport, b: ReplicaReport): boolean {
+  return (
+    a.descriptor === b.descriptor &&
+    a.replicaId === b.replicaId &&
+    a.raftState === b.raftState &&
+    a.isLeaseholder === b.isLeaseholder &&
+    a.term === b.term &&
+    a.appliedIndex === b.appliedIndex &&
+    a.commitIndex === b.commitIndex &&
+    a.lastIndex === b.lastIndex &&
+    a.recordCount === b.recordCount &&
+    a.sizeBytes === b.sizeBytes &&
+    a.readsPerSecond === b.readsPerSecond &&
+    a.writesPerSecond === b.writesPerSecond
+  );
 }
