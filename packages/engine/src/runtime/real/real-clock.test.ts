@@ -81,3 +81,16 @@ test("long timeouts that end soon share one timer, which then goes, too", () => 
   vi.advanceTimersByTime(1_000);
   expect(vi.getTimerCount()).toBe(0);
 });
+
+test("a turn that outlasts the next beat asks for no negative delay, which Node.js would warn of", () => {
+  const clock = new RealClock();
+  let lateMs = 0;
+  const now = performance.now.bind(performance);
+  vi.spyOn(performance, "now").mockImplementation(() => now() + lateMs);
+  const timers = vi.spyOn(globalThis, "setTimeout");
+  clock.every(100, () => (lateMs += 350));
+  vi.advanceTimersByTime(300);
+  expect(lateMs).toBeGreaterThan(0);
+  expect(Math.min(...timers.mock.calls.map(([, delayMs]) => delayMs ?? 0))).toBe(1);
+  vi.restoreAllMocks();
+});

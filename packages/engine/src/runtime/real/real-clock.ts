@@ -65,7 +65,7 @@ export class RealClock implements Clock {
 
   after(delayMs: number, run: () => void): Cancel {
     if (delayMs >= distantMsMin) return this.#afterLong(delayMs, run);
-    const timer = setTimeout(run, delayMs);
+    const timer = setTimeout(run, Math.max(1, delayMs));
     return () => {
       clearTimeout(timer);
     };
@@ -122,7 +122,8 @@ export class RealClock implements Clock {
     if (beat >= this.#timerBeat) return;
     clearTimeout(this.#timer);
     this.#timerBeat = beat;
-    const delayMs = Math.ceil(beat * beatMs - performance.now());
+    // The beat may have passed during a long turn, and Node.js writes a warning into the log for a negative delay.
+    const delayMs = Math.max(1, Math.ceil(beat * beatMs - performance.now()));
     this.#timer = setTimeout(() => {
       this.#onBeat();
     }, delayMs);
