@@ -452,7 +452,7 @@ export class NodeReplicas {
   transferLeases(timeoutMs: number, except?: ReadonlySet<NodeId>): Promise<void> {
     const { nodeId, liveness, runtime } = this.#options;
     const stays = (node: NodeId) => liveness.isLive(node) && except?.has(node) !== true;
-    return leaveLeases({ nodeId, stays, clock: runtime.clock }, this.replicas, timeoutMs);
+    return leaveLeases({ nodeId, stays, clock: runtime.clock }, () => this.replicas, timeoutMs);
   }
 
   async close(): Promise<void> {

@@ -25,6 +25,10 @@ const leaseRenewalMs = 1_200;
 const renewalPeriodMs = 500;
 /** Length of a Raft tick. Only awake replicas are ticked. */
 const tickMs = 100;
+/** Leaders that are awake for a returning peer at one time. Thousands at once would hold up all statements for seconds. */
+const wokenAtOnce = 256;
+/** One that stays awake for longer has work of its own, and makes room for the next. */
+const wokenMsMax = 2_000;
 
 /**
  * Decides which replicas are ticked, and wakes sleeping leaders when their lease is about to end or when a
@@ -39,6 +43,9 @@ export class Quiescence {
   readonly #awake = new Set<Replica>();
   /** Replicas that fell asleep since the last check of leases. */
   readonly #dozed = new Set<Replica>();
+  /** Leaders that have yet to be woken for a returning peer, and since when the others are. */
+  readonly #toWake = new Set<Replica>();
+  readonly #woken = new Map<Replica, number>();
   /** The peers whose support was long enough at that check. */
   #supporters = "";
   /** Live peers when a life last changed, each with its stretch of support. */
@@ -73,6 +80,8 @@ export class Quiescence {
   forget(replica: Replica): void {
     this.#awake.delete(replica);
     this.#dozed.delete(replica);
+    this.#toWake.delete(replica);
+    this.#woken.delete(replica);
   }
 
   /** Stops ticking all replicas until something happens to them. */
@@ -104,7 +113,23 @@ export class Quiescence {
         index.note(replica);
       }
     }
+    this.#wakeSome();
     if (this.#awake.size === 0) this.#stopTicking();
+  }
+
+  #wakeSome(): void {
+    const nowMs = this.#options.clock.monotonicMs();
+    for (const [replica, sinceMs] of this.#woken) {
+      if (replica.raft.isQuiescent || nowMs - sinceMs >= wokenMsMax) this.#woken.delete(replica);
+    }
+    for (const replica of this.#toWake) {
+      if (this.#woken.size >= wokenAtOnce) return;
+      this.#toWake.delete(replica);
+      if (replica.raft.role !== "leader") continue;
+      this.#woken.set(replica, nowMs);
+      replica.wake();
+      this.add(replica);
+    }
   }
 
   #renewLeases(): void {
@@ -118,8 +143,8 @@ export class Quiescence {
   }
 
   /**
-   * Call it when a peer's life has changed. Sleeping leaders then let a returning peer catch up and count its
-   * support again. A peer that was only late, without losing its support, missed nothing: waking all leaders
+   * Call it when a peer's life has changed. Sleeping leaders then, by turns, let a returning peer catch up and count its
+   * support again. One whose lease depends on that does not wait for its turn (`#renewLeases`). A peer that was only late, without losing its support, missed nothing: waking all leaders
    * for it would only make busy nodes busier.
    */
   livesChanged(): void {
@@ -128,8 +153,9 @@ export class Quiescence {
     if (returned.size === 0) return;
     for (const replica of index.ledBy(nodeId)) {
       const members = replica.descriptor?.replicas ?? [];
-      if (members.some((member) => returned.has(member.nodeId))) replica.wake();
+      if (members.some((member) => returned.has(member.nodeId))) this.#toWake.add(replica);
     }
+    this.#wakeSome();
   }
 
   #returnedPeers(): ReadonlySet<NodeId> {

@@ -136,12 +136,14 @@ export class LeaseTransfers {
     return { ...facts, caughtUp: facts.caughtUp.filter((node) => !hasDeclined(node)) };
   }
 
-  /** As `prospectsOf`, for a lease that may as well stay: on a node without room, its range would take no more rows. */
-  roomyProspectsOf(replica: Replica, descriptor: RangeDescriptor): LeaseFacts {
+  /** As `prospectsOf`, for a lease that may as well stay: on a node without room, its range would take no more rows, and one that stops would take it along. */
+  fitProspectsOf(replica: Replica, descriptor: RangeDescriptor): LeaseFacts {
     const facts = this.prospectsOf(replica, descriptor);
     const { fullPeers } = this.#options.liveness;
-    if (fullPeers.size === 0) return facts;
-    return { ...facts, caughtUp: facts.caughtUp.filter((node) => !fullPeers.has(node)) };
+    const { unready } = this.#options.stores;
+    if (fullPeers.size + unready.size === 0) return facts;
+    const isFit = (node: NodeId) => !fullPeers.has(node) && !unready.has(node);
+    return { ...facts, caughtUp: facts.caughtUp.filter(isFit) };
   }
 
   /** Call it when the replica has changed, whether or not it leads: another node may have taken the lease. */
@@ -171,7 +173,7 @@ export class LeaseTransfers {
       if (replica.raft.role !== "leader" || !replica.isLeaseholder) continue;
       if (replicaOn(descriptor, nodeId)?.role !== "voter") continue;
       const to =
-        leaseTarget(this.roomyProspectsOf(replica, descriptor), stores.all) ??
+        leaseTarget(this.fitProspectsOf(replica, descriptor), stores.all) ??
         (isDraining ? leaseTarget(this.prospectsOf(replica, descriptor), stores.all) : undefined);
       if (to !== undefined && this.transfer(replica, to, isDraining ? "drain" : "diskFull")) left--;
     }

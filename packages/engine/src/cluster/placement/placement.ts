@@ -450,7 +450,7 @@ export class Placement {
       if (descriptor === undefined || !replica.isLeaseholder) continue;
       if (this.mover.has(rangeId) || this.leases.isLeaving(rangeId)) continue;
       if (!this.loads.knows(replica)) continue;
-      leases.push(this.leases.roomyProspectsOf(replica, descriptor));
+      leases.push(this.leases.fitProspectsOf(replica, descriptor));
     }
     for (let left = this.#leasesAtOnce(); left > 0; left--) {
       const step = balanceStep(nodeId, leases, this.stores.all);
@@ -486,7 +486,7 @@ export class Placement {
       if (replica?.descriptor === undefined || !replica.isLeaseholder) continue;
       if (to === undefined || !canLead(to)) continue;
       if (this.mover.has(rangeId) || this.leases.isLeaving(rangeId)) continue;
-      if (!this.leases.roomyProspectsOf(replica, replica.descriptor).caughtUp.includes(client))
+      if (!this.leases.fitProspectsOf(replica, replica.descriptor).caughtUp.includes(client))
         continue;
       this.leases.transfer(replica, client, "load");
     }

@@ -37,6 +37,7 @@ export class StoreTable {
   readonly #options: StoreTableOptions;
   #expectations: Expectation[] = [];
   #facts: readonly StoreFacts[] | undefined;
+  #unready: ReadonlySet<NodeId> | undefined;
 
   constructor(options: StoreTableOptions) {
     this.#options = options;
@@ -52,9 +53,23 @@ export class StoreTable {
     return this.all.find((store) => store.nodeId === nodeId);
   }
 
+  /** Those whose latest reports say that they start, stop or cannot serve. */
+  get unready(): ReadonlySet<NodeId> {
+    this.#unready ??= new Set(
+      this.all
+        .map(({ nodeId }) => nodeId)
+        .filter((nodeId) => {
+          const health = this.#reportOf(nodeId)?.health;
+          return health === "notReady" || health === "bootstrapping";
+        }),
+    );
+    return this.#unready;
+  }
+
   /** Discards cached data; the next query reads it again. */
   forget(): void {
     this.#facts = undefined;
+    this.#unready = undefined;
   }
 
   /** Counts something that the node itself cannot have told yet. */
