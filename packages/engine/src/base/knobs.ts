@@ -98,6 +98,7 @@ export const scriptVariables: ReadonlySet<string> = new Set([
   "HOLO_FUSION_BUILD_PROFILE",
   "HOLO_FUSION_READY_TIMEOUT_SEC",
   "HOLO_FUSION_BIN",
+  "HOLO_FUSION_AGENTS",
   "HOLO_FUSION_RUST_LOG",
   "HOLO_FUSION_ENFORCE_SLO",
 ]);
