@@ -48,6 +48,10 @@ const drainPauseMs = 50;
 const finishPeriodMs = 2_000;
 /** Named in one answer; the rest is only counted. */
 const stuckNamedMax = 100;
+const looksMax = 4;
+const lookPauseMs = 250;
+const unledReason = "no leaseholder answers for it";
+const isUnled = ({ reason }: StuckRange): boolean => reason === unledReason;
 
 /** One leaseholder's report about a node that is to be removed. */
 interface LeavingReport {
@@ -128,7 +132,22 @@ export class NodeService implements NodeOperations {
     return { kind: "done", value: undefined };
   }
 
+  /** Among thousands of leases, some are always on their way. A range counts as unled only if it is so at every look. */
   async decommissionCheck(nodeId: NodeId): Promise<DecommissionCheck> {
+    let check = await this.#check(nodeId);
+    for (let looks = 1; looks < looksMax && check.stuck.some(isUnled); looks++) {
+      await this.#options.runtime.clock.sleep(lookPauseMs, this.#abort.signal);
+      const unled = new Set(check.stuck.filter(isUnled).map(({ rangeId }) => rangeId));
+      const next = await this.#check(nodeId);
+      check = {
+        ...next,
+        stuck: next.stuck.filter((one) => !isUnled(one) || unled.has(one.rangeId)),
+      };
+    }
+    return check;
+  }
+
+  async #check(nodeId: NodeId): Promise<DecommissionCheck> {
     const { calls, members, placement } = this.#options;
     const request = new ByteWriter().varint(nodeId).finish();
     const missingNodes: NodeId[] = [];
@@ -157,8 +176,7 @@ export class NodeService implements NodeOperations {
       if (covered.has(rangeId) || !replicas.some((replica) => replica.nodeId === nodeId)) continue;
       if (await this.#isLedWithout(rangeId, nodeId)) continue;
       replicaCount++;
-      const reason = "no leaseholder answers for it";
-      stuck.push({ rangeId, cause: "decommissioning", reason, sinceMs: 0 });
+      stuck.push({ rangeId, cause: "decommissioning", reason: unledReason, sinceMs: 0 });
     }
     stuck.sort((a, b) => a.rangeId - b.rangeId);
     return { nodeId, replicaCount, stuck, missingNodes };
@@ -363,7 +381,7 @@ export class NodeService implements NodeOperations {
     if (first?.nodeId !== nodeId) return;
     this.#isFinishing = true;
     try {
-      for (const record of leaving) await this.#finish(await this.decommissionCheck(record.nodeId));
+      for (const record of leaving) await this.#finish(await this.#check(record.nodeId));
     } catch (error) {
       if (!this.#abort.signal.aborted) {
         this.#options.runtime.log.debug("decommission not finished yet", { error });

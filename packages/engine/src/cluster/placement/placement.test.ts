@@ -397,6 +397,20 @@ test("a decommission that would leave a range stuck names it", async () => {
   });
 });
 
+test("a lease that is on its way does not stand in the way of a decommission", async () => {
+  const cluster = await clusterOf(4);
+  await cluster.time.run(operations(cluster, 1).splits.splitAt(key));
+  await cluster.time.runFor(20_000);
+  const holder = cluster.leaseholder(2) ?? 0;
+  const to = cluster.voters(2).find((nodeId) => nodeId !== holder) ?? 0;
+  expect(cluster.node(holder).running.stores.replica(2)?.transferLease(to)).toBe(true);
+  const check = await cluster.time.run(
+    operations(cluster, holder).nodeOperations.decommissionCheck(holder),
+  );
+  expect(check.stuck).toEqual([]);
+  expect(check.replicaCount).toBe(cluster.node(holder).running.stores.replicaCount);
+});
+
 test.each(sampled([5, 8, 9], 1))(
   "ranges are spread without going back and forth (seed %i)",
   async (seed) => {
