@@ -16,7 +16,7 @@ import { intentsMax, type FoundIntent } from "#range/range-responses.ts";
 import type { ClearingPace } from "#range/clearing-pace.ts";
 import { ExpiringMap } from "#range/expiring-map.ts";
 import type { Runtime } from "#runtime/ports.ts";
-import { spanCovering, isMoved, overRanges, partsOfSpans } from "./over-ranges.ts";
+import { spanCovering, isMoved, overRanges, partsOfSpans, rangesAtOnce } from "./over-ranges.ts";
 import { RecordRemoval } from "./record-removal.ts";
 import type { ExecuteOptions, Router } from "./router.ts";
 import { decideWait, pushWaitMs, type Waiter } from "./wait-policy.ts";
@@ -283,7 +283,7 @@ export class IntentResolver {
 
   /**
    * Resolves when no intent of the transaction is left in the spans. `rest` is awaited between two requests to a
-   * range, and given the time that the first of them took. Without it, somebody waits.
+   * range, or to ranges that take turns, and given the time that the first of them took. Without it, somebody waits.
    */
   async resolve(
     transactionId: TransactionId,
@@ -293,10 +293,12 @@ export class IntentResolver {
   ): Promise<void> {
     const { clock } = this.#runtime;
     const isAwaited = rest === undefined && this.#knobs.clusterVersion >= 7;
+    let lastMs: number | undefined;
     await overRanges(
       spans,
       (items) => partsOfSpans(this.#router, items),
       async ({ location, items }) => {
+        if (lastMs !== undefined) await rest?.(lastMs);
         let left = items;
         for (;;) {
           this.#figures.resolves++;
@@ -312,11 +314,16 @@ export class IntentResolver {
           const answer = await this.#router.execute(start, request);
           if (isMoved(answer)) return answer;
           assert(answer.kind === "resolved", "a resolve was answered with %", answer.kind);
-          if (answer.rest.length === 0) return answer;
+          const tookMs = clock.monotonicMs() - startMs;
+          if (answer.rest.length === 0) {
+            lastMs = tookMs;
+            return answer;
+          }
           left = answer.rest;
-          await rest?.(clock.monotonicMs() - startMs);
+          await rest?.(tookMs);
         }
       },
+      rangesAtOnce.writes,
     );
   }
 

@@ -2,7 +2,7 @@ import { assert } from "#base/assert.ts";
 import { isBefore, type Timestamp } from "#base/hlc.ts";
 import type { RangeId, Span } from "#base/ids.ts";
 import type { RangeLocation } from "#cluster/range-locations.ts";
-import { isMoved, overRanges, partsOfSpans } from "./over-ranges.ts";
+import { isMoved, overRanges, partsOfSpans, rangesAtOnce } from "./over-ranges.ts";
 import type { Router } from "./router.ts";
 
 export interface LeaseholderTimes {
@@ -13,7 +13,7 @@ export interface LeaseholderTimes {
   readonly areAllCertain: boolean;
 }
 
-/** Asks all leaseholders of the spans at once at what time they would read. */
+/** Asks all leaseholders of the spans side by side at what time they would read. */
 export async function leaseholderTimes(
   router: Router,
   spans: readonly Span[],
@@ -30,6 +30,7 @@ export async function leaseholderTimes(
       const answer = await router.execute(first.start, request, { ...options, location });
       return isMoved(answer) ? answer : { answer, location };
     },
+    rangesAtOnce.reads,
   );
   const certain = new Map<RangeId, number>();
   let latest: LeaseholderTimes["latest"];

@@ -5,6 +5,7 @@ import { clip, containsKey, isEmptySpan } from "#base/spans.ts";
 import type { RangeLocation } from "#cluster/range-locations.ts";
 import type { EncodedWrites } from "#range/encoded-writes.ts";
 import type { SpanPart } from "./api.ts";
+import { KeyedLimiter } from "./keyed-limiter.ts";
 import type { Moved, Router } from "./router.ts";
 
 /** The part of a request that lies in one range, as far as this node knows. */
@@ -102,23 +103,31 @@ export async function partsInOrder(
   return parts.sort((one, other) => compareBytes(one.span.start, other.span.start));
 }
 
+/** Requests of one statement that are under way to ranges. Thousands would fill the nodes' queues, and others would wait for seconds. */
+export const rangesAtOnce = { reads: 128, writes: 32 } as const;
+
 /**
- * Sends each range its part, all at once. Divides a part again if its range was split or merged. The answers
+ * Sends each range its part, so many at once. Divides a part again if its range was split or merged. The answers
  * are in no particular order. Rejects as soon as one request does; the others continue.
  */
 export async function overRanges<Item, Answer extends object>(
   items: readonly Item[],
   divide: (items: readonly Item[]) => Promise<readonly RangePart<Item>[]>,
   send: (part: RangePart<Item>) => Promise<Answer | Moved>,
+  atOnce = Infinity,
 ): Promise<readonly Answer[]> {
   const parts = await divide(items);
   const answersOf = async (part: RangePart<Item>): Promise<readonly Answer[]> => {
     const answer = await send(part);
-    return isMoved(answer) ? overRanges(part.items, divide, send) : [answer];
+    return isMoved(answer) ? overRanges(part.items, divide, send, atOnce) : [answer];
   };
   const only = parts.length === 1 ? parts[0] : undefined;
   if (only !== undefined) return await answersOf(only);
-  return (await Promise.all(parts.map(answersOf))).flat();
+  if (parts.length <= atOnce) return (await Promise.all(parts.map(answersOf))).flat();
+  const limiter = new KeyedLimiter<void>(() => atOnce);
+  return (
+    await Promise.all(parts.map((part) => limiter.run(undefined, () => answersOf(part))))
+  ).flat();
 }
 
 export function firstOf<Item>(items: readonly Item[]): Item {
