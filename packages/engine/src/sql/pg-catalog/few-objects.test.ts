@@ -23,7 +23,8 @@ beforeAll(async () => {
     CREATE TABLE other.items (id int GENERATED ALWAYS AS IDENTITY, item int REFERENCES items);
     CREATE TABLE other.by_n (p pair); CREATE TABLE other.pg_class (); CREATE TABLE other.int4 (); CREATE TABLE ${longName} ();
     CREATE VIEW cheap AS SELECT * FROM items; ALTER VIEW cheap ALTER n SET DEFAULT 2;
-    CREATE MATERIALIZED VIEW kept AS SELECT id FROM items; CREATE TEMP TABLE items (id int)`);
+    CREATE MATERIALIZED VIEW kept AS SELECT id FROM items; CREATE TEMP TABLE items (id int);
+    INSERT INTO public.items (code) VALUES ('a'); ANALYZE public.items`);
 });
 
 afterEach(() => void vi.restoreAllMocks());

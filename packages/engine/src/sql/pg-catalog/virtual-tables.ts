@@ -102,6 +102,7 @@ const shared: ReadonlySet<string> = new Set([
   "pg_attribute",
   "pg_class",
   "pg_constraint",
+  "pg_depend",
   "pg_description",
   "pg_index",
   "pg_indexes",
