@@ -18,6 +18,7 @@ import {
   findPlace,
   heldAlone,
   isBlocked,
+  isHeldAgainst,
   isOwned,
   isWeaker,
   mayPassTable,
@@ -134,6 +135,8 @@ export class LockTable {
       return true;
     }
     const by = tagName(place.owner.transactionId);
+    // This comes first, since the queue of a hot row may have thousands of places.
+    if (isHeldAgainst(entry, by, place.strength)) return false;
     const waiter = findPlace(entry, by, place.strength);
     const passesUpToMs = isRow(place.key) ? nowMs - longHoldMs : -Infinity;
     if (isBlocked(entry, by, place.strength, waiter, passesUpToMs)) return false;
@@ -386,7 +389,10 @@ export class LockTable {
     const name = keyString(key);
     const entry = this.#keys.get(name);
     if (entry === undefined || (entry.queue[0] ?? newcomer)?.takesPending !== true) return;
-    this.#giveUp(name, entry, { by: tagName(tag), savepoints: 0 }, nowMs);
+    const by = tagName(tag);
+    // All who wait ask again several times a second, and only the first finds it there.
+    if (findHolder(entry, by) !== undefined)
+      this.#giveUp(name, entry, { by, savepoints: 0 }, nowMs);
   }
 
   /** The transactions that have held the first of their keys since this time, or longer. */

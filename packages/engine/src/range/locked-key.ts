@@ -135,6 +135,11 @@ export function isOwned({ holders, queue }: LockedKey, by: string): boolean {
   return holders.some((each) => each.by === by) || queue.some((each) => each.by === by);
 }
 
+/** Whether another transaction holds the key in a strength that excludes this one. */
+export function isHeldAgainst({ holders }: LockedKey, by: string, strength: LockStrength): boolean {
+  return holders.some((holder) => holder.by !== by && excludes(strengthOf(holder), strength));
+}
+
 /**
  * Whether a holder of the key or an earlier one in the queue is in the way. `place`: in the queue; one that has none, as a
  * write, comes last. Those in the queue do not count whom a holder excludes that has had the key since `passesUpToMs`.
