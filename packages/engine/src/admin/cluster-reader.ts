@@ -117,6 +117,12 @@ export class ClusterReader {
       clock,
     );
     this.#costMs = Math.max(clock.monotonicMs() - startedAtMs, view.ranges.length * rangeCostMs);
+    // A node that answered late leaves its ranges without a leaseholder here, and no change would tell that they have one.
+    if (
+      view.ranges.some(({ leaseholder, failuresLeft }) => leaseholder === 0 || failuresLeft < 0)
+    ) {
+      this.#isQuiet = false;
+    }
     return new ClusterSnapshot({ topology, moves, merges, splitHealth, names: keyNames });
   }
 }

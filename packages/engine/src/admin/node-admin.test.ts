@@ -48,7 +48,7 @@ const figures: ProcessFigures = {
 function start(
   isMembershipKnown = true,
   { operations }: Pick<AdminOperations, "operations"> = adminOperations(),
-  rangeCount = 1,
+  { rangeCount = 1, leaseholder = 2 } = {},
 ) {
   const runtime = simRuntime(5);
   const handlers = new Set<() => void>();
@@ -76,7 +76,7 @@ function start(
             replicas: [],
             nextReplicaId: 3,
           },
-          leaseholder: 2,
+          leaseholder,
           term: 4,
           replicas: [
             {
@@ -231,7 +231,7 @@ test("a shared topology has the nodes and the time of its answer", async () => {
 });
 
 test("a watch of thousands of ranges looks at them every 3 s, and sooner after a change", async () => {
-  const { admin, runtime, change, asked } = start(true, adminOperations(), 5_000);
+  const { admin, runtime, change, asked } = start(true, adminOperations(), { rangeCount: 5_000 });
   const ending = new AbortController();
   const watch = admin.watchTopology({ intervalMs: 500, rangesMax: 1, signal: ending.signal });
   const pushes = Array.fromAsync(watch);
@@ -242,4 +242,19 @@ test("a watch of thousands of ranges looks at them every 3 s, and sooner after a
   expect(asked()).toBe(3);
   ending.abort();
   expect(await pushes).toHaveLength(10);
+});
+
+test("it looks each second while ranges seem to have no leaseholder, which may be a late answer", async () => {
+  const { admin, runtime, asked } = start(true, adminOperations(), {
+    rangeCount: 5_000,
+    leaseholder: 0,
+  });
+  const ending = new AbortController();
+  const pushes = Array.fromAsync(
+    admin.watchTopology({ intervalMs: 500, rangesMax: 1, signal: ending.signal }),
+  );
+  await runtime.clock.time.runFor(4_200);
+  ending.abort();
+  await pushes;
+  expect(asked()).toBe(5);
 });

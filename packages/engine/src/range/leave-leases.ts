@@ -18,7 +18,7 @@ export interface LeavingNode {
 }
 
 /**
- * Before a stop: hands its leases to other nodes, some at a time. The timeout counts from when the last
+ * Before a stop: hands the node's leases to others, some at a time. The timeout counts from when the last
  * ones should have had their turn.
  */
 export async function leaveLeases(
