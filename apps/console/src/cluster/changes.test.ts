@@ -185,6 +185,11 @@ describe("ranges beyond the list", () => {
     ]);
   });
 
+  test("raise no alarm by the total of a node whose peers were only late", () => {
+    const totals = sampleTotals({ problems: [{ problem: "unavailable", rangeCount: 1 }] });
+    expect(viewOf(evidence({ topology: told(topology({ totals })) })).problems).toEqual([]);
+  });
+
   test("move no lease by being split", () => {
     const born = { ...viewWith([], [50, 2, all], [2, 0, all]), problems: [] };
     expect(ofRanges(viewWith([], [48, 2, all]), born)).toEqual([

@@ -161,18 +161,21 @@ function* look(merged: Merged, measured: Measured, nowMs: number): Generator<Fou
   const counted = isCurrent ? merged.totals : undefined;
   const told = isCurrent ? ranges : [];
   const census = censusOf(merged);
-  const seen = (kind: "noQuorum" | "noLeaseholder") =>
-    countIn(census, ({ availability }) => availability === kind);
+  // The node's total alone raises no alarm: it takes a peer that answers late for one that is gone.
+  const countWith = (kind: "noQuorum" | "noLeaseholder", total: number) => {
+    const seen = countIn(census, ({ availability }) => availability === kind);
+    return seen === 0 ? 0 : Math.max(seen, total);
+  };
   yield* rangesIn("noQuorum", "crit", 0, {
     listed: ranges.filter((range) => range.availability === "noQuorum"),
-    counted: Math.max(seen("noQuorum"), countOf(counted, "unavailable")),
+    counted: countWith("noQuorum", countOf(counted, "unavailable")),
     rangeCount,
   });
   // A range that was just split off, or whose lease moves, has its leaseholder within a moment: nobody waits long.
   const isLeaseLost = silent.length > 0;
   yield* rangesIn("noLeaseholder", "crit", isLeaseLost ? 0 : leaseMovesMs, {
     listed: ranges.filter((range) => range.availability === "noLeaseholder"),
-    counted: Math.max(seen("noLeaseholder"), countOf(counted, "noLeaseholder")),
+    counted: countWith("noLeaseholder", countOf(counted, "noLeaseholder")),
     rangeCount,
   });
 
