@@ -18,7 +18,6 @@ import {
   findPlace,
   heldAlone,
   isBlocked,
-  isHeldAgainst,
   isOwned,
   isWeaker,
   mayPassTable,
@@ -135,11 +134,8 @@ export class LockTable {
       return true;
     }
     const by = tagName(place.owner.transactionId);
-    // This comes first, since the queue of a hot row may have thousands of places.
-    if (isHeldAgainst(entry, by, place.strength)) return false;
-    const waiter = findPlace(entry, by, place.strength);
     const passesUpToMs = isRow(place.key) ? nowMs - longHoldMs : -Infinity;
-    if (isBlocked(entry, by, place.strength, waiter, passesUpToMs)) return false;
+    if (isBlocked(entry, by, place.strength, true, passesUpToMs)) return false;
     // Nothing changes for the only holder if it asks for what it has.
     const own = entry.isShared ? entry.holders[0] : undefined;
     if (own?.by === by && !isWeaker(strengthOf(own), place.strength)) return true;
@@ -521,7 +517,7 @@ export class LockTable {
   #letGo(name: string, entry: LockedKey, nowMs: number): void {
     for (const waiter of [...entry.queue]) {
       const { go } = waiter;
-      if (go === undefined || isBlocked(entry, waiter.by, waiter.strength, waiter)) continue;
+      if (go === undefined || isBlocked(entry, waiter.by, waiter.strength, true)) continue;
       this.#grant(name, entry, waiter, nowMs);
       go("granted");
     }

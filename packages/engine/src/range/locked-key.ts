@@ -135,20 +135,15 @@ export function isOwned({ holders, queue }: LockedKey, by: string): boolean {
   return holders.some((each) => each.by === by) || queue.some((each) => each.by === by);
 }
 
-/** Whether another transaction holds the key in a strength that excludes this one. */
-export function isHeldAgainst({ holders }: LockedKey, by: string, strength: LockStrength): boolean {
-  return holders.some((holder) => holder.by !== by && excludes(strengthOf(holder), strength));
-}
-
 /**
- * Whether a holder of the key or an earlier one in the queue is in the way. `place`: in the queue; one that has none, as a
- * write, comes last. Those in the queue do not count whom a holder excludes that has had the key since `passesUpToMs`.
+ * Whether a holder of the key or an earlier one in the queue is in the way. `keepsPlace`: the transaction stands where it waits for
+ * this strength, if it does; a write comes last. Those in the queue do not count whom a holder excludes that has had the key since `passesUpToMs`.
  */
 export function isBlocked(
   { holders, queue }: LockedKey,
   by: string,
   strength: LockStrength,
-  place?: Waiter,
+  keepsPlace = false,
   passesUpToMs = -Infinity,
 ): boolean {
   let isHeld = false;
@@ -158,7 +153,7 @@ export function isBlocked(
   }
   if (isHeld) return false;
   for (const waiter of queue) {
-    if (waiter === place) break;
+    if (keepsPlace && waiter.by === by && waiter.strength === strength) break;
     if (waiter.by === by || !excludes(waiter.strength, strength)) continue;
     if (!isStuck(waiter, holders, passesUpToMs)) return true;
   }
