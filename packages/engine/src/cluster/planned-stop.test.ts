@@ -140,3 +140,19 @@ test("sleeping ranges are woken by turns for a node that returns, until it follo
   const led = cluster.node(3).running.stores.replicas.filter(({ leaderNode }) => leaderNode === 1);
   expect(led).toHaveLength(601);
 });
+
+test.each([1, 2])(
+  "all ranges are served again if node %i dies before the returned one has had its turns",
+  async (dying) => {
+    const cluster = await startedWith(600);
+    await cluster.stop(3);
+    await cluster.time.runFor(10_000);
+    await cluster.start(3);
+    await cluster.time.runFor(500);
+    const { replicas } = cluster.node(3).running.stores;
+    expect(replicas.filter(({ leaderNode }) => leaderNode === 0).length).toBeGreaterThan(100);
+    cluster.crash(dying);
+    await cluster.time.runFor(7_000);
+    expect(leasesOf(cluster, 3 - dying) + leasesOf(cluster, 3)).toBe(601);
+  },
+);

@@ -33,7 +33,14 @@ test("a transaction over 200 ranges reads and cleans up in some of them at a tim
   await time.run(transaction.getMany(keys));
   for (const key of keys) transaction.put(key, key);
   expect(await time.run(transaction.commit())).toMatchObject({ kind: "committed" });
-  await time.runFor(2_000);
+  // The clean-up rests between its turns, so that for some moments none of it is under way.
+  let restingMs = 0;
+  for (let ms = 0; ms < 2_000; ms++) {
+    await time.runFor(1);
+    const { now = 0, all = 0 } = counts.get("resolve") ?? {};
+    if (now === 0 && all > 0 && all < 199) restingMs++;
+  }
+  expect(restingMs).toBeGreaterThan(10);
   spy.mockRestore();
 
   expect(counts.get("get")?.most).toBeLessThan(1.1 * rangesAtOnce.reads);
