@@ -35,7 +35,7 @@ export class PlannedStop {
     );
   }
 
-  /** As far as possible within the time, for each of two rounds. */
+  /** In up to two rounds. Each has the time, and some seconds more for thousands of leases (`leave-leases.ts`). */
   async leaveLeases(timeoutMs: number): Promise<void> {
     this.#isStopping = true;
     const { stores, liveness, peers } = this.#options;

@@ -43,8 +43,8 @@ export interface ReplicaReportsOptions {
 }
 
 /**
- * This node's replicas' accounts of themselves, and those of other nodes on request. A console asks each second, and few of
- * thousands of replicas change in that time. So an asker gets only what has changed since its last answer.
+ * This node's replicas' accounts of themselves, and those of other nodes on request. A console asks again and again, and few of
+ * thousands of replicas change in between. So an asker gets only what has changed since its last answer.
  */
 export class ReplicaReports {
   readonly #options: ReplicaReportsOptions;

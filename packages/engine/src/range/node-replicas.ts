@@ -448,7 +448,7 @@ export class NodeReplicas {
     };
   }
 
-  /** Before a stop: hands leases to other replicas, but none on the nodes `except`, as far as possible within the time. */
+  /** Before a stop: hands leases to other replicas, but none on the nodes `except`. See `leaveLeases` for the time. */
   transferLeases(timeoutMs: number, except?: ReadonlySet<NodeId>): Promise<void> {
     const { nodeId, liveness, runtime } = this.#options;
     const stays = (node: NodeId) => liveness.isLive(node) && except?.has(node) !== true;
