@@ -190,6 +190,11 @@ describe("ranges beyond the list", () => {
     expect(viewOf(evidence({ topology: told(topology({ totals })) })).problems).toEqual([]);
   });
 
+  test("are balanced without a word", () => {
+    const before = viewWith([], [50, 2, all], [10, 3, all]);
+    expect(ofRanges(before, viewWith([], [46, 2, all], [14, 3, all]))).toEqual([]);
+  });
+
   test("move no lease by being split", () => {
     const born = { ...viewWith([], [50, 2, all], [2, 0, all]), problems: [] };
     expect(ofRanges(viewWith([], [48, 2, all]), born)).toEqual([

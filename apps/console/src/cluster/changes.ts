@@ -243,7 +243,9 @@ function gathered(changes: readonly Change[], balance: Balance): Change[] {
   }
   const gains = [...balance.gained].filter(([, count]) => count > 0);
   const gainedCount = gains.reduce((sum, [, count]) => sum + count, 0);
-  if (moved.length > sameNewsMax || gainedCount > moved.length) {
+  // Balancing moves some unlisted leases every second, and a line for each time would push the cause out of sight.
+  const areFound = (balance.turned.get("noLeaseholder") ?? 0) < 0;
+  if (moved.length > sameNewsMax || (areFound && gainedCount > moved.length)) {
     const to = new Set([...moved.map((change) => change.to), ...gains.map(([nodeId]) => nodeId)]);
     news.push({
       kind: "leasesMoved",

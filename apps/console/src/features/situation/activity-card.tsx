@@ -3,7 +3,6 @@
 import type { TimeSeriesMark, TimeSeriesProps } from "@holo-fusion/ui/time-series";
 import type { Sample } from "../../cluster/history.ts";
 import type { ClusterView } from "../../cluster/view.ts";
-import { wordsOfChange } from "../../cluster/words.ts";
 import { formatClock, formatFigure, zoneName, type TimeFormat } from "../../format/format.ts";
 import { SeriesCard } from "../live/series-card.tsx";
 import type { ShownChange } from "./changes-card.tsx";
@@ -95,26 +94,25 @@ function LeadWithFigure({
   );
 }
 
-/** Losses are drawn solid, returns and moves dotted; the last few only, or nothing can be read. */
+/** Losses are drawn solid, returns and moves dotted; the last few only, losses first, or nothing can be read. */
 const marksMax = 3;
 
 function marksOf(changes: readonly ShownChange[], samples: readonly Sample[]): TimeSeriesMark[] {
   const fromMs = samples[0]?.atMs ?? Number.POSITIVE_INFINITY;
   const toMs = samples.at(-1)?.atMs ?? 0;
-  const nearMs = (toMs - fromMs) / 8;
-  const shown: ShownChange[] = [];
-  for (const candidate of changes) {
-    const { atMs, change } = candidate;
-    if (atMs < fromMs || atMs > toMs || shortName(change) === undefined) continue;
-    // Names of marks that stand close would be written over one another.
-    if (shown.some((mark) => Math.abs(mark.atMs - atMs) < nearMs)) continue;
-    shown.push(candidate);
-  }
-  return shown.slice(0, marksMax).map(({ atMs, change }) => ({
-    atMs,
-    text: shortName(change) ?? wordsOfChange(change).title,
-    tone: change.kind === "nodeDown" || change.kind === "contactLost" ? "crit" : "info",
-  }));
+  return changes
+    .flatMap(({ atMs, change }): TimeSeriesMark[] => {
+      const text = shortName(change);
+      if (text === undefined || atMs < fromMs || atMs > toMs) return [];
+      const isLoss = change.kind === "nodeDown" || change.kind === "contactLost";
+      return [{ atMs, text, tone: isLoss ? "crit" : "info" }];
+    })
+    .filter(
+      (mark, at, all) =>
+        all.findIndex(({ atMs, text }) => atMs === mark.atMs && text === mark.text) === at,
+    )
+    .sort((a, b) => Number(b.tone === "crit") - Number(a.tone === "crit"))
+    .slice(0, marksMax);
 }
 
 function shortName(change: ShownChange["change"]): string | undefined {

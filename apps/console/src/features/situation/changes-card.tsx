@@ -50,7 +50,7 @@ export function ChangesCard({
         </div>
       ) : (
         <div
-          className="max-h-[398px] overflow-y-auto"
+          className="relative max-h-[398px] overflow-y-auto"
           tabIndex={0}
           role="group"
           aria-label="Recorded changes"
