@@ -14,7 +14,7 @@ export default async function SituationPage() {
       queryClient.prefetchQuery(trpc.cluster.timeline.queryOptions(latestQuestion)),
       queryClient.prefetchQuery(trpc.cluster.timeline.queryOptions(latestByPeopleQuestion)),
     ),
-    queryClient.prefetchQuery(trpc.cluster.changes.queryOptions({ limit: 12 })),
+    queryClient.prefetchQuery(trpc.cluster.changes.queryOptions({ limit: 100 })),
     queryClient.prefetchQuery(trpc.cluster.history.queryOptions({ points: 180 })),
   ]);
   return (

@@ -16,7 +16,7 @@ export function Situation() {
   const view = useClusterView();
   const time = useTimeFormat();
   const refetchInterval = live.isPaused ? false : refreshMs;
-  const changes = useSuspenseQuery(trpc.cluster.changes.queryOptions({ limit: 12 }));
+  const changes = useSuspenseQuery(trpc.cluster.changes.queryOptions({ limit: 100 }));
   const history = useSuspenseQuery(
     trpc.cluster.history.queryOptions({ points: 180 }, { refetchInterval }),
   );
