@@ -55,6 +55,16 @@ describe("what clients get", () => {
     expect(slownessOf(levels).map(({ statements }) => statements)).toEqual(["read"]);
   });
 
+  test("has the conflicts that reached a client, and not those of splits or of a node's retries", () => {
+    const storage = counter("distributed_write_conflicts", {}, () => 100);
+    const conflictsOf = (gain: number) => {
+      const errors = counter("query_execution_errors", { sqlstate: "40001" }, () => gain);
+      return serviceLevelsOf([node(1, [storage, errors])], nowMs).conflicts.now;
+    };
+    expect(conflictsOf(0)).toBe(0);
+    expect(conflictsOf(10)).toBeCloseTo(2);
+  });
+
   test("is slow when two steps in a row are, not for one slow statement", () => {
     const slowOnce = node(1, durations("write", readings - 2));
     expect(slownessOf(serviceLevelsOf([slowOnce], nowMs))).toEqual([]);

@@ -1,6 +1,6 @@
 import { chartsOf } from "./board-charts.ts";
 import type { BoardPlan, LinePlan } from "./boards.ts";
-import type { Grid, NodeMetrics } from "./metrics.ts";
+import type { Grid, MetricSeries, NodeMetrics } from "./metrics.ts";
 
 /** One figure that clients feel, over the last hour. */
 export interface ServiceLevel {
@@ -22,6 +22,7 @@ export interface ServiceLevels {
   /** Statements that ended in an error which no client can avoid by asking for something else. */
   readonly faults: ServiceLevel;
   readonly refusals: ServiceLevel;
+  /** Statements that ended in 40001. What a node repeated by itself, or its own housekeeping met, no client has felt. */
   readonly conflicts: ServiceLevel;
 }
 
@@ -65,30 +66,31 @@ const plan: BoardPlan = {
   charts: [
     { title: "p99 {}", subject: "", unit: "seconds", each: "class", lines: [p99] },
     rateOf("statements", "query_execution_completed", "query_execution_failed"),
-    rateOf("faults", "query_execution_errors"),
+    rateOf("faults", "faults"),
     rateOf("refusals", "admission_reject_count"),
-    rateOf("conflicts", "distributed_write_conflicts"),
+    rateOf("conflicts", "conflicts"),
   ],
 };
+
+/** A node's series as the plan counts it: errors under the name of their kind, and blocks among the writes. */
+function counted(series: MetricSeries): MetricSeries {
+  const { name, labels } = series;
+  if (name === "query_execution_errors") {
+    const sqlState = labels["sqlstate"] ?? "";
+    if (sqlState === "40001") return { ...series, name: "conflicts" };
+    if (isClusterFault(sqlState)) return { ...series, name: "faults" };
+  }
+  return labels["class"] === "transaction"
+    ? { ...series, labels: { ...labels, class: "write" } }
+    : series;
+}
 
 /** Pure. */
 export function serviceLevelsOf(nodes: readonly NodeMetrics[], nowMs: number): ServiceLevels {
   const endMs = Math.floor(nowMs / stepMs) * stepMs;
   const grid: Grid = { startMs: endMs - stepCount * stepMs, stepMs, count: stepCount };
-  const counted = nodes.map((node) => ({
-    ...node,
-    series: node.series
-      .filter(
-        ({ name, labels }) =>
-          name !== "query_execution_errors" || isClusterFault(labels["sqlstate"] ?? ""),
-      )
-      .map((series) =>
-        series.labels["class"] === "transaction"
-          ? { ...series, labels: { ...series.labels, class: "write" } }
-          : series,
-      ),
-  }));
-  const { charts } = chartsOf(plan, counted, grid, "merged");
+  const measured = nodes.map((node) => ({ ...node, series: node.series.map(counted) }));
+  const { charts } = chartsOf(plan, measured, grid, "merged");
   const levelOf = (title: string): ServiceLevel => {
     const points = charts.find((chart) => chart.title === title)?.points ?? [];
     return levelFrom(points.map(({ values }) => totalOf(values)));

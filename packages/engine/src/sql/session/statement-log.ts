@@ -70,7 +70,7 @@ export class StatementLog {
       ["sqlstate"],
     );
     // Create the metric at once, so that "no errors" differs from "not counted".
-    this.#errors.add(0, { sqlstate: "XX000" });
+    for (const sqlstate of ["XX000", "40001"]) this.#errors.add(0, { sqlstate });
     const count = (name: string, help: string, read: () => number): void => {
       metrics.observeCounter(name, help, read);
     };
