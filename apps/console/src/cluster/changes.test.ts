@@ -125,11 +125,12 @@ describe("what became different", () => {
     ]);
   });
 
-  test("a node appeared; one that nobody knows the id of did not", () => {
-    const before = viewOf({ nodes: [], topology: undefined });
-    expect(
-      changesBetween(before, viewOf(evidence({ nodes: [answering(1)], topology: undefined }))),
-    ).toEqual([{ kind: "nodeJoined", nodeId: 1, address: "127.0.0.1:15051" }]);
+  test("a node appeared; those that a console finds at its first start did not", () => {
+    const fewer = { ...well, nodes: well.nodes.slice(1) };
+    expect(changesBetween(fewer, well)).toEqual([
+      { kind: "nodeJoined", nodeId: 1, address: "127.0.0.1:15051" },
+    ]);
+    expect(changesBetween(viewOf({ nodes: [], topology: undefined }), well)).toEqual([]);
   });
 
   test("replicas went elsewhere", () => {

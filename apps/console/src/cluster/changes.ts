@@ -99,6 +99,8 @@ export function changesBetween(before: ClusterView, after: ClusterView): Change[
     if (node.nodeId === 0) continue;
     const old = nodesBefore.get(node.nodeId);
     if (old === undefined) {
+      // A console that has never seen the members cannot tell a new one.
+      if (before.topology === undefined) continue;
       changes.push({ kind: "nodeJoined", nodeId: node.nodeId, address: node.address });
     } else if (!lostAfter) {
       // Silence of all is one piece of news, told above; so is its end, but for those still silent.

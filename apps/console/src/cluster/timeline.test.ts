@@ -1,10 +1,12 @@
 import type { KnobChangeView } from "@holo-fusion/admin-api/knob";
 import { describe, expect, test } from "vitest";
+import type { Change } from "./changes.ts";
 import {
   eventOfChange,
   eventOfKnob,
   eventOfPlan,
   matchesSearch,
+  withLeaseMovesFolded,
   withoutRepeats,
 } from "./timeline.ts";
 
@@ -58,4 +60,27 @@ describe("the timeline", () => {
     const event = eventOfChange(1, 0, { kind: "leasesMoved", count: 4, to: [3] });
     expect(matchesSearch(event, "4 leases")).toBe(true);
   });
+});
+
+test("a run of lease moves is one row, so that the death before it stays in sight", () => {
+  const move = (to: number): Change => ({
+    kind: "leaseholderMoved",
+    rangeId: 7,
+    from: 1,
+    to,
+    term: 2,
+  });
+  const death: Change = { kind: "nodeDown", nodeId: 1, reason: "no answer" };
+  const latestFirst: Change[] = [
+    move(3),
+    { kind: "leasesMoved", count: 40, to: [2] },
+    move(3),
+    death,
+    move(1),
+  ];
+  expect(withLeaseMovesFolded(latestFirst.map((change, id) => ({ id, change })))).toEqual([
+    { id: 0, change: { kind: "leasesMoved", count: 42, to: [2, 3] } },
+    { id: 3, change: death },
+    { id: 4, change: move(1) },
+  ]);
 });

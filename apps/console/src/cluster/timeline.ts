@@ -40,6 +40,34 @@ export function eventOfChange(id: number, atMs: number, change: Change): Timelin
   };
 }
 
+/**
+ * Tells each run of lease moves as one change, in the place of its first: balancing moves leases for a minute, and a row
+ * for each would push its cause out of sight. Pure.
+ */
+export function withLeaseMovesFolded<Recorded extends { readonly change: Change }>(
+  changes: readonly Recorded[],
+): Recorded[] {
+  const folded: Recorded[] = [];
+  for (const recorded of changes) {
+    const last = folded.at(-1);
+    const [run, moves] = [last && leaseMovesIn(last.change), leaseMovesIn(recorded.change)];
+    if (last === undefined || run === undefined || moves === undefined) {
+      folded.push(recorded);
+      continue;
+    }
+    const to = [...new Set([...run.to, ...moves.to])].sort((a, b) => a - b);
+    const change: Change = { kind: "leasesMoved", count: run.count + moves.count, to };
+    folded[folded.length - 1] = { ...last, change };
+  }
+  return folded;
+}
+
+function leaseMovesIn(change: Change): { count: number; to: readonly number[] } | undefined {
+  if (change.kind === "leasesMoved") return change;
+  if (change.kind === "leaseholderMoved" && change.to !== 0) return { count: 1, to: [change.to] };
+  return undefined;
+}
+
 /** A plan that somebody had applied in this console. */
 export function eventOfPlan(plan: {
   readonly id: number;

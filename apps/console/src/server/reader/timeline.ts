@@ -4,6 +4,7 @@ import {
   eventOfKnob,
   eventOfPlan,
   matchesSearch,
+  withLeaseMovesFolded,
   withoutRepeats,
   type Timeline,
   type TimelineEvent,
@@ -16,6 +17,8 @@ export interface TimelineQuery {
   readonly search: string;
   /** Only what somebody did. */
   readonly isByPeople: boolean;
+  /** A run of lease moves is one event. */
+  readonly isBrief: boolean;
   readonly limit: number;
 }
 
@@ -37,15 +40,16 @@ export function timelineReaderOf(sources: {
 }): TimelineReader {
   const { memory, auditLog, reader } = sources;
 
-  async function changes(limit: number, fits: (event: TimelineEvent) => boolean) {
+  async function changes(limit: number, isBrief: boolean, fits: (event: TimelineEvent) => boolean) {
     const found: TimelineEvent[] = [];
     let before: number | undefined;
     for (let rows = 0; rows < rowsMax && found.length < limit; rows += chunkRows) {
       // Each chunk begins where the last one ended.
       // oxlint-disable-next-line no-await-in-loop
       const chunk: readonly RecordedChange[] = await memory.listChanges(chunkRows, before);
+      const told = isBrief ? withLeaseMovesFolded(chunk) : chunk;
       found.push(
-        ...chunk.map(({ id, atMs, change }) => eventOfChange(id, atMs, change)).filter(fits),
+        ...told.map(({ id, atMs, change }) => eventOfChange(id, atMs, change)).filter(fits),
       );
       before = chunk.at(-1)?.id;
       if (before === undefined) break;
@@ -54,7 +58,7 @@ export function timelineReaderOf(sources: {
   }
 
   return {
-    async read({ search, isByPeople, limit }) {
+    async read({ search, isByPeople, isBrief, limit }) {
       const fits = (event: TimelineEvent) => matchesSearch(event, search.trim());
       const [plans, knobs, seen] = await Promise.all([
         auditLog.appliedPlans(plansMax),
@@ -62,7 +66,7 @@ export function timelineReaderOf(sources: {
           (answer) => answer.changes,
           () => undefined,
         ),
-        isByPeople ? [] : changes(limit + 1, fits),
+        isByPeople ? [] : changes(limit + 1, isBrief, fits),
       ]);
       const turned = (knobs ?? []).filter(({ ends }) => ends === undefined).map(eventOfKnob);
       const done = [...withoutRepeats(plans.map(eventOfPlan), turned), ...turned].filter(fits);

@@ -47,6 +47,7 @@ export const clusterRouter = router({
       z.object({
         search: z.string().max(200).default(""),
         isByPeople: z.boolean().default(false),
+        isBrief: z.boolean().default(false),
         limit: z.number().int().min(1).max(eventsMax).default(100),
       }),
     )
