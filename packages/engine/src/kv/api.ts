@@ -253,6 +253,8 @@ export interface ScanOptions extends ReadOptions {
    * once it has caught up.
    */
   readonly isLong?: boolean;
+  /** All that a long scan will read, if it asks for that in parts. */
+  readonly whole?: Span;
   /** The caller would rather have columns than rows. Where they cannot be had, it gets rows all the same. */
   readonly extractor?: RowExtractor;
   /**

@@ -1,13 +1,15 @@
 import type { Timestamp } from "#base/hlc.ts";
 import { compareTimestamps } from "#base/hlc.ts";
-import type { RangeId } from "#base/ids.ts";
+import type { RangeId, Span } from "#base/ids.ts";
 import type { RangeLocation } from "#cluster/range-locations.ts";
 import type { ClosedPlace } from "#range/closed-place.ts";
 import { hasTask, type GetRequest, type ScanRequest } from "#range/range-requests.ts";
 import type { SnapshotAnswer } from "#range/range-responses.ts";
 import type { BeginOptions } from "./api.ts";
 import type { TransactionNode } from "./commit-plan.ts";
+import { rangesAtOnce } from "./over-ranges.ts";
 import type { ExecuteOptions, Moved, RangeAnswer } from "./router.ts";
+import { joinRest } from "./scan-rest.ts";
 import type { SearchTime } from "./search-time.ts";
 
 /** A transaction that has read a range this often at one snapshot is taken to go on doing so. */
@@ -35,6 +37,8 @@ export class ClosedRanges {
   readonly #options: BeginOptions;
   readonly #searchTime: SearchTime;
   #ranges: Map<RangeId, ReadRange> | undefined;
+  /** How many ranges were last closed ahead of a scan. */
+  #aheadCount = 0;
 
   constructor(node: TransactionNode, options: BeginOptions, searchTime: SearchTime) {
     this.#node = node;
@@ -57,7 +61,7 @@ export class ClosedRanges {
     const { signal, trace } = this.#options;
     const { timestamp } = request;
     const searchTime = this.#searchTime;
-    if (timestamp !== undefined && !hasTask(request)) this.#noteRead(location, timestamp, signal);
+    if (timestamp !== undefined && !hasTask(request)) this.#noteRead(location, timestamp);
     return this.#node.router.execute(key, request, { signal, location, trace, searchTime });
   }
 
@@ -81,25 +85,53 @@ export class ClosedRanges {
   }
 
   /** A read is about to go to the leaseholder. If more are to be expected, the range is closed meanwhile. */
-  #noteRead(location: RangeLocation, timestamp: Timestamp, signal: AbortSignal | undefined): void {
+  #noteRead(location: RangeLocation, timestamp: Timestamp): void {
     const range = this.#closable(location, timestamp);
     if (range === undefined || ++range.reads < readsBeforeClosing) return;
-    if (range.closing !== undefined) return;
-    // Nobody awaits this. The reads go on asking the leaseholder, and meet the trouble themselves if it lasts.
+    if (range.closing === undefined) this.#closeMeanwhile(location, timestamp);
+  }
+
+  /** Nobody awaits this. The reads meet the trouble themselves if it lasts. */
+  #closeMeanwhile(location: RangeLocation, timestamp: Timestamp): void {
+    const { signal } = this.#options;
     this.#closeOnce(location, timestamp, { signal })?.catch((error: unknown) => {
       this.#node.runtime.log.debug("range not closed for a reader", { error });
     });
   }
 
-  /** Closes the range now, unless that is done or cannot be. */
-  close(location: RangeLocation, timestamp: Timestamp | undefined): Promise<void> | undefined {
-    if (timestamp === undefined) return undefined;
-    const { asOf, signal, trace } = this.#options;
+  /**
+   * Closes the range that a long scan of the span has come to, unless that is done or cannot be. If that takes a request, the next ranges
+   * are closed with it: twice as many each time, so that a scan which ends early has not asked many in vain.
+   */
+  closeForScan(
+    location: RangeLocation,
+    timestamp: Timestamp | undefined,
+    { span, reverse }: { readonly span: Span; readonly reverse: boolean },
+  ): Promise<void> | undefined {
+    if (timestamp === undefined || !this.#needsClosing(location, timestamp)) return undefined;
+    const { signal, trace } = this.#options;
+    const isAsked = this.#known(location, timestamp)?.closing !== undefined;
+    const options = { signal, trace, searchTime: this.#searchTime };
+    const closing = this.#closeOnce(location, timestamp, options);
+    if (closing === undefined || isAsked) return closing;
+    this.#aheadCount = Math.min(2 * this.#aheadCount + 1, rangesAtOnce.reads);
+    const { router } = this.#node;
+    let next: RangeLocation | undefined = location;
+    for (let count = 0; count < this.#aheadCount && next !== undefined; count++) {
+      const rest = joinRest(span, next.descriptor.span, undefined, reverse);
+      next = rest && (reverse ? router.findBefore(rest.end) : router.find(rest.start));
+      if (next !== undefined && this.#needsClosing(next, timestamp))
+        this.#closeMeanwhile(next, timestamp);
+    }
+    return closing;
+  }
+
+  #needsClosing(location: RangeLocation, timestamp: Timestamp): boolean {
+    const { rangeId } = location.descriptor;
     // A read of the past may need nothing of the leaseholder, and there may be none.
-    if (asOf !== undefined && this.#node.past.isClosedAt(location.descriptor.rangeId, timestamp))
-      return undefined;
-    if (this.#known(location, timestamp)?.earlyPlace?.openKeys?.length === 0) return undefined;
-    return this.#closeOnce(location, timestamp, { signal, trace, searchTime: this.#searchTime });
+    if (this.#options.asOf !== undefined && this.#node.past.isClosedAt(rangeId, timestamp))
+      return false;
+    return this.#known(location, timestamp)?.earlyPlace?.openKeys?.length !== 0;
   }
 
   #closeOnce(

@@ -4,6 +4,7 @@ import type { RangeId, Span } from "#base/ids.ts";
 import type { RangeLocation } from "#cluster/range-locations.ts";
 import { isMoved, overRanges, partsOfSpans, rangesAtOnce } from "./over-ranges.ts";
 import type { Router } from "./router.ts";
+import { joinRest } from "./scan-rest.ts";
 
 export interface LeaseholderTimes {
   /** Undefined: intents were in the way of all questions. */
@@ -11,6 +12,29 @@ export interface LeaseholderTimes {
   /** The ranges in which nothing is uncertain at their own time, with their generations. */
   readonly certain: Map<RangeId, number>;
   readonly areAllCertain: boolean;
+}
+
+/** A poll of the clocks takes about as long as to ask this many ranges of this node. */
+const pollCost = 256;
+/** A range of another node counts as this many. */
+const remoteCost = 32;
+
+/** Whether the spans have so many ranges that a poll of the nodes' clocks is quicker than `leaseholderTimes`. */
+export function isPollQuicker(router: Router, spans: readonly Span[]): boolean {
+  let cost = 0;
+  let last: RangeId | undefined;
+  for (const span of spans) {
+    for (let rest: Span | undefined = span; rest !== undefined;) {
+      const location = router.find(rest.start);
+      if (location === undefined) break;
+      const { descriptor } = location;
+      if (descriptor.rangeId !== last) cost += router.isHere(location) ? 1 : remoteCost;
+      if (cost >= pollCost) return true;
+      last = descriptor.rangeId;
+      rest = joinRest(span, descriptor.span, undefined, false);
+    }
+  }
+  return false;
 }
 
 /** Asks all leaseholders of the spans side by side at what time they would read. */

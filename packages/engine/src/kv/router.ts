@@ -134,6 +134,10 @@ export class Router {
     return this.#options.directory.find(key);
   }
 
+  findBefore(end: Uint8Array | undefined): RangeLocation | undefined {
+    return this.#options.directory.findBefore(end);
+  }
+
   async locate(key: Uint8Array, signal?: AbortSignal): Promise<RangeLocation> {
     return this.find(key) ?? this.#search({ kind: "holding", key }, new StaleDescriptors(), signal);
   }

@@ -11,7 +11,7 @@ import { findChangedRead } from "./changed-reads.ts";
 import { conflictError, isConflict } from "./commit-errors.ts";
 import type { Conflict, TransactionNode } from "./commit-plan.ts";
 import type { IgnoredTransactions } from "./ignored-transactions.ts";
-import { leaseholderTimes } from "./leaseholder-times.ts";
+import { isPollQuicker, leaseholderTimes } from "./leaseholder-times.ts";
 import type { SearchTime } from "./search-time.ts";
 import type { SnapshotTime } from "./snapshot-time.ts";
 import type { TransactionReads } from "./transaction-reads.ts";
@@ -89,7 +89,7 @@ export class SnapshotChoice {
   /**
    * Chooses the latest clock of all leaseholders of these spans as the snapshot. Each leaseholder's clock is
    * above everything it wrote before, so commits acknowledged before this transaction began lie below the
-   * snapshot.
+   * snapshot. For many ranges a poll of the clocks does the same, and the first read then chooses.
    */
   expectScans(spans: readonly Span[]): Promise<void> | undefined {
     const [first] = spans;
@@ -104,6 +104,10 @@ export class SnapshotChoice {
     const { signal, trace } = this.#options;
     const start = await this.#node.router.locate(first.start, signal);
     if (spans.every((span) => containsSpan(start.descriptor.span, span))) return;
+    if (this.#time.timestamp === undefined && isPollQuicker(this.#node.router, spans)) {
+      await this.endUncertainty();
+      if (!this.#time.wantsPoll) return;
+    }
     const options = { signal, trace, searchTime: this.#searchTime };
     const { latest, certain, areAllCertain } = await leaseholderTimes(
       this.#node.router,

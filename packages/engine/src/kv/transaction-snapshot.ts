@@ -364,7 +364,7 @@ export class TransactionSnapshot {
 
   /** The first chunk of the span, from the range where it begins, or ends when in reverse. */
   async #scanChunk(span: Span, options: ScanOptions, emptyChunks: number): Promise<ScanChunk> {
-    const { reverse = false, rowsMax = 0 } = options;
+    const { reverse = false, rowsMax = 0, whole = span } = options;
     const location = await this.#locateEnd(span, reverse);
     const inRange = clip(span, location.descriptor.span);
     // Columns and tasks show nothing of what the transaction itself has written.
@@ -375,7 +375,7 @@ export class TransactionSnapshot {
     const task = isUnwritten ? this.#taskFor(location, options) : undefined;
     let chunk: ScanChunk = { rows: [], rest: part };
     if (options.isLong === true && task === undefined)
-      await this.#closed.close(location, this.timestamp);
+      await this.#closed.closeForScan(location, this.timestamp, { span: whole, reverse });
     const answer = await this.#read(
       { location, key: part.start, options },
       (snapshot) => ({

@@ -14,6 +14,9 @@ const entryBytes = 200;
 /** With a replica here, a task pays while its outcome has no more than this for each row read, and this much besides. */
 const rowBytesMax = 2;
 const smallBytes = 16 * 1024;
+/** Nor do tasks pay that read fewer rows than this on average, as in small ranges. That is judged after so many. */
+const taskRowsMin = 256;
+const tasksToJudge = 8;
 
 /**
  * The chunks of a span in the order of their keys. Ranges of which this node has no replica, and those whose leaseholders do
@@ -36,7 +39,11 @@ export async function* readAhead(
     ? await run.transaction.divide(first.rest)
     : [{ span: first.rest, isFar: false, isLedElsewhere: false }];
   const memory = new KeptBytes(run);
-  const readers = parts.map((part) => new PartReader(part, run, options, memory));
+  const sizes = new TaskSizes();
+  const inParts = { whole: span, ...options };
+  const readers = parts.map(
+    (part) => new PartReader(part, options, new LongScan(run, inParts, sizes), memory),
+  );
   const ahead = readers.filter(({ isAhead }) => isAhead);
   let aheadDone = 0;
   try {
@@ -66,10 +73,10 @@ class PartReader {
   #failure: { readonly error: unknown } | undefined;
   #isStopped = false;
 
-  constructor(part: SpanPart, run: StatementRun, options: ScanOptions, memory: KeptBytes) {
+  constructor(part: SpanPart, options: ScanOptions, chunks: LongScan, memory: KeptBytes) {
     this.isAhead = part.isFar || (part.isLedElsewhere && options.task?.(false) !== undefined);
     this.#rest = part.span;
-    this.#chunks = new LongScan(run, options);
+    this.#chunks = chunks;
     this.#memory = memory;
   }
 
@@ -131,27 +138,44 @@ export async function* readInTurn(
   let chunk = await run.scan(span, withoutTask(options));
   yield chunk;
   if (chunk.rest === undefined) return;
-  const chunks = new LongScan(run, options);
+  const chunks = new LongScan(run, options, new TaskSizes());
   while (chunk.rest !== undefined) {
     chunk = await chunks.read(chunk.rest);
     yield chunk;
   }
 }
 
+/** How many rows the tasks of one scan have read. */
+class TaskSizes {
+  #taskCount = 0;
+  #rowCount = 0;
+
+  get areSmall(): boolean {
+    return this.#taskCount >= tasksToJudge && this.#rowCount < this.#taskCount * taskRowsMin;
+  }
+
+  add(rowCount: number): void {
+    this.#taskCount++;
+    this.#rowCount += rowCount;
+  }
+}
+
 /** Reads the chunks behind a scan's first one. It stops sending the task once that was declined, or has not paid. */
 class LongScan {
   readonly #run: StatementRun;
+  readonly #sizes: TaskSizes;
   #options: ScanOptions;
   /** Of the present chunk. */
   #sent: { readonly isFar: boolean } | undefined;
 
-  constructor(run: StatementRun, options: ScanOptions) {
+  constructor(run: StatementRun, options: ScanOptions, sizes: TaskSizes) {
     const task = (isFar: boolean): Uint8Array | undefined => {
-      const bytes = options.task?.(isFar);
+      const bytes = isFar || !sizes.areSmall ? options.task?.(isFar) : undefined;
       this.#sent = bytes && { isFar };
       return bytes;
     };
     this.#run = run;
+    this.#sizes = sizes;
     this.#options = { ...options, isLong: true, task };
   }
 
@@ -161,6 +185,7 @@ class LongScan {
     const sent = this.#sent;
     this.#sent = undefined;
     if (sent === undefined) return chunk;
+    if (outcome !== undefined) this.#sizes.add(outcome.rowCount);
     const hasPaid =
       outcome !== undefined &&
       (sent.isFar || outcome.bytes.length <= smallBytes + outcome.rowCount * rowBytesMax);
