@@ -1,11 +1,13 @@
 import { assert } from "#base/assert.ts";
 import { compareBytes } from "#base/bytes.ts";
 import { isBefore, type Timestamp } from "#base/hlc.ts";
-import type { HlcClock } from "#range/hlc-clock.ts";
+import { isTableLock } from "#range/lock-owner.ts";
 import type { Isolation } from "./api.ts";
 import type { CommitDependencies } from "./commit-dependencies.ts";
+import type { TransactionNode } from "./commit-plan.ts";
 import type { LockedKeys, LockOptions, LookOptions } from "./lock-options.ts";
 import { areInKeyOrder, lockAllAtOnce } from "./ordered-locks.ts";
+import { byTime, lockSideBySide, runsWorthLocking, type LockedRun } from "./side-by-side-locks.ts";
 import type { WriteStack } from "./spill/write-stack.ts";
 import {
   WouldWait,
@@ -18,7 +20,7 @@ import { ValueAllowance } from "./value-allowance.ts";
 
 export interface LockingReadsParts {
   readonly isolation: Isolation;
-  readonly hlc: Pick<HlcClock, "now">;
+  readonly node: Pick<TransactionNode, "hlc" | "router">;
   readonly locks: TransactionLocks;
   readonly snapshot: TransactionSnapshot;
   readonly buffer: WriteStack;
@@ -27,6 +29,8 @@ export interface LockingReadsParts {
 
 type Values = readonly (Uint8Array | undefined)[];
 
+/** Stands for the place of a key that is locked and read. */
+const done = -1;
 const noPlaces: ReadonlySet<number> = new Set();
 
 /**
@@ -76,7 +80,7 @@ export class LockingReads {
   }
 
   async #lock(keys: readonly Uint8Array[], options: LockAttempt): Promise<LockedKeys> {
-    const { locks, snapshot, buffer, dependencies } = this.#parts;
+    const { node, locks, snapshot, buffer, dependencies } = this.#parts;
     const knownAt = options.isWithoutValues === true ? snapshot.timestamp : undefined;
     const allowance = new ValueAllowance(
       options.isWithoutValues === true ? { onlyExistence: true } : options,
@@ -88,31 +92,62 @@ export class LockingReads {
     const skipped = new Set<number>();
     let left = [...keys.keys()].sort((a, b) => compareBytes(keyAt(keys, a), keyAt(keys, b)));
     let keysMax = Infinity;
+    let mayGoSideBySide = !skipsChanged;
+    let latest: LockedPart | undefined;
     while (left.length > 0) {
       const wanted = left.slice(0, keysMax).map((place) => keyAt(keys, place));
-      const mark = skipsChanged ? locks.savepoint() : undefined;
-      let part = await this.#lockPastTable(wanted, options, knownAt);
-      if (part === "stale") return { values, skipped, isStale: true };
-      if (mark !== undefined && this.#isAboveSnapshot(part.seen?.writtenAt)) {
-        locks.rollbackTo(mark);
-        // The answer does not say which of several keys has changed.
-        keysMax = 1;
-        if (wanted.length > 1) continue;
-        part = { ...part, skipped: new Set([0]), seen: undefined };
+      const runs = mayGoSideBySide ? runsWorthLocking(node.router, wanted) : undefined;
+      let locked: readonly LockedRun[] | undefined =
+        runs && (await lockSideBySide(locks, runs, options, knownAt));
+      if (locked === undefined) {
+        mayGoSideBySide &&= runs === undefined;
+        const mark = skipsChanged ? locks.savepoint() : undefined;
+        let part = await this.#lockPastTable(wanted, options, knownAt);
+        if (part === "stale") return { values, skipped, isStale: true };
+        if (mark !== undefined && this.#isAboveSnapshot(part.seen?.writtenAt)) {
+          locks.rollbackTo(mark);
+          // The answer does not say which of several keys has changed.
+          keysMax = 1;
+          if (wanted.length > 1) continue;
+          part = { ...part, skipped: new Set([0]), seen: undefined };
+        }
+        locked = [{ from: 0, part }];
       }
-      const found = part.seen === undefined ? part.values : await this.#see(wanted, part, options);
-      if (found === "stale") return { values, skipped, isStale: true };
-      if (found === "again") continue;
-      for (const [at, value] of found.entries()) {
-        const place = left[at];
-        assert(place !== undefined, "more keys were locked than asked for");
-        if (part.skipped.has(at)) skipped.add(place);
-        else if (buffer.find(keyAt(keys, place)) === undefined)
-          values[place] = allowance.keep(value);
+      for (const { from, part } of locked) {
+        const own = from === 0 ? wanted : wanted.slice(from, from + part.values.length);
+        const found = part.seen === undefined ? part.values : await this.#see(own, part, options);
+        if (found === "stale") return { values, skipped, isStale: true };
+        if (found === "again") continue;
+        if (latest === undefined || byTime(latest, part) < 0) latest = part;
+        for (const [at, value] of found.entries()) {
+          const place = left[from + at];
+          assert(place !== undefined, "more keys were locked than asked for");
+          left[from + at] = done;
+          if (part.skipped.has(at)) skipped.add(place);
+          else if (buffer.find(keyAt(keys, place)) === undefined)
+            values[place] = allowance.keep(value);
+        }
       }
-      left = left.slice(part.values.length);
+      left = left.filter((place) => place !== done);
     }
-    return { values, skipped, isStale: false };
+    const isStale = isTableLock(options.strength) && !(await this.#seeTable(keys, latest, options));
+    return { values, skipped, isStale };
+  }
+
+  /**
+   * The rows of a table count as written when it is locked. Each move of the snapshot checks all that was read before it, so a move for
+   * each range would take the square of their number.
+   */
+  async #seeTable(
+    keys: readonly Uint8Array[],
+    latest: LockedPart | undefined,
+    { mayStay }: LockOptions,
+  ): Promise<boolean> {
+    const { snapshot } = this.#parts;
+    assert(latest?.seen !== undefined, "a table is locked in no range");
+    if (!(await snapshot.see(latest.location, latest.seen, mayStay))) return false;
+    snapshot.trackKeys(keys);
+    return true;
   }
 
   /** As in PostgreSQL, SKIP LOCKED and NOWAIT are about rows. They wait for a table, which may have changed by then. */
@@ -168,7 +203,7 @@ export class LockingReads {
 
   /** Undefined unless another node has granted the lock already, and the snapshot goes with its answer. */
   #lockAgain(key: Uint8Array, options: Omit<LockOptions, "timeoutMs">): LockedKeys | undefined {
-    const { isolation, hlc, locks, snapshot, buffer } = this.#parts;
+    const { isolation, node, locks, snapshot, buffer } = this.#parts;
     const grant = locks.findGrant(key, options);
     if (grant === undefined) return undefined;
     const keys = [key];
@@ -181,7 +216,7 @@ export class LockingReads {
         own !== undefined || (options.takesPending === true && grant.values[0] !== undefined);
       const mayBeLater = isolation === "readCommitted" && isUnseen;
       if (!mayBeLater && snapshot.timestamp === undefined) return undefined;
-      const timestamp = mayBeLater ? hlc.now() : grant.timestamp;
+      const timestamp = mayBeLater ? node.hlc.now() : grant.timestamp;
       const seen = { timestamp, writtenAt: grant.writtenAt, isCertain: false };
       if (!snapshot.seeNow(grant.location, seen)) return undefined;
       snapshot.trackKeys(keys);
@@ -209,7 +244,8 @@ export class LockingReads {
     if (isolation !== "serializable" || onlyExistence) {
       if (options.isUnderTableLock !== true) locks.expect(taken, options.strength, seen.timestamp);
     } else if (options.isPassing !== true) locks.countUnexpected(taken.length);
-    if (onlyExistence) return values;
+    // The snapshot moves once for all ranges of a table.
+    if (onlyExistence || isTableLock(options.strength)) return values;
     if (this.#mayKeepSnapshot(taken, options, seen.writtenAt)) {
       const older = (await snapshot.get(taken))[Symbol.iterator]();
       return values.map((_, at) => (skipped.has(at) ? undefined : older.next().value));

@@ -44,6 +44,8 @@ import { WatchedSpans } from "./watched-spans.ts";
 const scanBytesDefault = 256 * 1024;
 /** A read that meets one uncertain value after another gives up in the end. */
 const uncertaintyRestartsMax = 10;
+/** A scan that has come to the end of so many ranges in a row counts as long, however few rows it wants. */
+const passedRangesMax = 2;
 
 interface ReadPlace {
   readonly location: RangeLocation;
@@ -78,6 +80,8 @@ export class TransactionSnapshot {
   readonly #reads: TransactionReads;
   readonly #ignored = new IgnoredTransactions();
   readonly #closed: ClosedRanges;
+  /** For the rest of a scan, how many ranges in a row have ended in their first chunk. */
+  #passedRanges: WeakMap<Span, number> | undefined;
   /** Its first read, if that was a guess which no commit has proved right. */
   guessed: RowGuess | undefined;
   scannedRowCount = 0;
@@ -374,7 +378,8 @@ export class TransactionSnapshot {
     const extractor = isUnwritten ? options.extractor : head?.extractor;
     const task = isUnwritten ? this.#taskFor(location, options) : undefined;
     let chunk: ScanChunk = { rows: [], rest: part };
-    if (options.isLong === true && task === undefined)
+    const passed = this.#passedRanges?.get(span) ?? 0;
+    if ((options.isLong === true || passed >= passedRangesMax) && task === undefined)
       await this.#closed.closeForScan(location, this.timestamp, { span: whole, reverse });
     const answer = await this.#read(
       { location, key: part.start, options },
@@ -400,6 +405,8 @@ export class TransactionSnapshot {
     if (isMoved(answer)) return { rows: [], rest: span };
     if (answer.kind !== "rows") throw unexpected(answer);
     const rest = joinRest(span, part, chunk.rest, reverse);
+    if (rest !== undefined && chunk.rest === undefined && part === inRange)
+      (this.#passedRanges ??= new WeakMap()).set(rest, passed + 1);
     return rest === chunk.rest ? chunk : { ...chunk, rest };
   }
 

@@ -559,7 +559,7 @@ export class Transaction implements KvTransaction {
   #lockingReads(): LockingReads {
     return (this.#locking ??= new LockingReads({
       isolation: this.#isolation,
-      hlc: this.#node.hlc,
+      node: this.#node,
       locks: this.#lockTable(),
       snapshot: this.#snapshot,
       buffer: this.#buffer,

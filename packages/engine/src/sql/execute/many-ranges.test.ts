@@ -40,18 +40,22 @@ async function smallRanges() {
   return { cluster, holder, reader };
 }
 
-test("a scan of 200 small ranges on another node takes a few round trips, and asks each range once", async () => {
-  const { cluster, reader } = await smallRanges();
+function measuring(cluster: SimCluster, reader: (text: string) => Promise<string | undefined>) {
   const { clock } = cluster.node(2).running.runtime;
   const execute = vi.spyOn(Router.prototype, "execute");
   onTestFinished(() => execute.mockRestore());
-  const measured = async (text: string) => {
+  return async (text: string) => {
     execute.mockClear();
     const startMs = clock.monotonicMs();
     const answer = await cluster.time.run(reader(text));
     const roundTrips = (clock.monotonicMs() - startMs) / roundTripMs;
     return { answer, roundTrips, requests: execute.mock.calls.length };
   };
+}
+
+test("a scan of 200 small ranges on another node takes a few round trips, and asks each range once", async () => {
+  const { cluster, reader } = await smallRanges();
+  const measured = measuring(cluster, reader);
   const ids = Array.from({ length: rowCount }, (_, at) => at + 1);
   for (const [text, expected] of [
     ["SELECT id FROM t", ids.join(" ")],
@@ -68,6 +72,12 @@ test("a scan of 200 small ranges on another node takes a few round trips, and as
   const early = await measured("SELECT id FROM t WHERE id + n = 20 LIMIT 1");
   expect(early.answer).toBe("20");
   expect(early.requests).toBeLessThan(30);
+
+  await measured(`DELETE FROM t WHERE id < ${rowCount}`);
+  await cluster.time.runFor(3_000);
+  const behindEmpty = await measured("SELECT min(id) FROM t");
+  expect(behindEmpty.answer).toBe(`${rowCount}`);
+  expect(behindEmpty.roundTrips).toBeLessThan(rangeCount / 8);
 });
 
 test("such scans show one snapshot, with all that was acknowledged before them", async () => {
@@ -99,4 +109,23 @@ test("such scans show one snapshot, with all that was acknowledged before them",
   };
   await cluster.time.run(Promise.all([write(), read()]));
   expect(acknowledged).toBeGreaterThan(20);
+});
+
+test("locks in 200 ranges take a few round trips, and a schema change asks each range a few times", async () => {
+  const { cluster, reader } = await smallRanges();
+  const measured = measuring(cluster, reader);
+  await measured("CREATE TABLE child (id int PRIMARY KEY, parent int REFERENCES t)");
+  const all = `generate_series(1, ${rowCount}) g`;
+  for (const text of [
+    `INSERT INTO child SELECT g, g FROM ${all}`,
+    "BEGIN; LOCK TABLE t; END",
+    "ALTER TABLE t ADD CHECK (n >= 0)",
+    "CREATE INDEX ON t (n)",
+    "TRUNCATE t CASCADE",
+  ]) {
+    const { answer, roundTrips, requests } = await measured(text);
+    expect(answer, text).toBe("");
+    expect(roundTrips, text).toBeLessThan(rangeCount / 2);
+    expect(requests, text).toBeLessThan(12 * rangeCount);
+  }
 });
