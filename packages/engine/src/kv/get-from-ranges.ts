@@ -3,7 +3,7 @@ import { containsKey } from "#base/spans.ts";
 import type { RangeLocation } from "#cluster/range-locations.ts";
 import type { Clock } from "#runtime/ports.ts";
 import type { ReadOptions } from "./api.ts";
-import { isMoved, overRanges, partsOfKeys, rangesAtOnce } from "./over-ranges.ts";
+import { isMoved, overRanges, partsOfKeys } from "./over-ranges.ts";
 import type { Moved, RangeAnswer, Router } from "./router.ts";
 import { ValueAllowance } from "./value-allowance.ts";
 
@@ -117,12 +117,7 @@ export async function getFromRanges(
     left = left.filter((place) => !done.has(place));
   }
   if (left.length > 0) {
-    await overRanges(
-      left,
-      divide,
-      ({ location, items }) => getPart(location, items),
-      rangesAtOnce.reads,
-    );
+    await overRanges(left, divide, ({ location, items }) => getPart(location, items));
   }
   return firstUnread < keys.length ? values.slice(0, firstUnread) : values;
 }

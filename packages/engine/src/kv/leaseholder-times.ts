@@ -2,7 +2,7 @@ import { assert } from "#base/assert.ts";
 import { isBefore, type Timestamp } from "#base/hlc.ts";
 import type { RangeId, Span } from "#base/ids.ts";
 import type { RangeLocation } from "#cluster/range-locations.ts";
-import { isMoved, overRanges, partsOfSpans, rangesAtOnce } from "./over-ranges.ts";
+import { isMoved, overRanges, partsOfSpans } from "./over-ranges.ts";
 import type { Router } from "./router.ts";
 import { joinRest } from "./scan-rest.ts";
 
@@ -54,7 +54,6 @@ export async function leaseholderTimes(
       const answer = await router.execute(first.start, request, { ...options, location });
       return isMoved(answer) ? answer : { answer, location };
     },
-    rangesAtOnce.reads,
   );
   const certain = new Map<RangeId, number>();
   let latest: LeaseholderTimes["latest"];

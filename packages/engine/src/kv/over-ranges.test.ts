@@ -31,6 +31,9 @@ test("a transaction over 200 ranges reads and cleans up in some of them at a tim
   });
   const transaction = cluster.kv(2).begin();
   await time.run(transaction.getMany(keys));
+  const mark = transaction.savepoint();
+  await time.run(transaction.lock(keys, { strength: "update", conflict: "wait", timeoutMs: 0 }));
+  transaction.rollbackTo(mark);
   for (const key of keys) transaction.put(key, key);
   expect(await time.run(transaction.commit())).toMatchObject({ kind: "committed" });
   // The clean-up rests between its turns, so that for some moments none of it is under way.
@@ -44,6 +47,7 @@ test("a transaction over 200 ranges reads and cleans up in some of them at a tim
   spy.mockRestore();
 
   expect(counts.get("get")?.most).toBeLessThan(1.1 * rangesAtOnce.reads);
+  expect(counts.get("unlock")?.most).toBe(rangesAtOnce.reads);
   expect(counts.get("resolve")).toMatchObject({ now: 0, most: rangesAtOnce.writes });
   // The range that decides has no intents to clean up.
   expect(counts.get("resolve")?.all).toBe(199);

@@ -114,7 +114,7 @@ export async function overRanges<Item, Answer extends object>(
   items: readonly Item[],
   divide: (items: readonly Item[]) => Promise<readonly RangePart<Item>[]>,
   send: (part: RangePart<Item>) => Promise<Answer | Moved>,
-  atOnce = Infinity,
+  atOnce: number = rangesAtOnce.reads,
 ): Promise<readonly Answer[]> {
   const parts = await divide(items);
   const answersOf = async (part: RangePart<Item>): Promise<readonly Answer[]> => {

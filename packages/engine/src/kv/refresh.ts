@@ -6,14 +6,7 @@ import type { Expectation, TransactionId, TransactionMeta } from "#range/range-r
 import { labelOfWriter } from "#range/writer-labels.ts";
 import { checkInBatches, fewExpectationsMax } from "./check-expected.ts";
 import type { CommitBasis, Conflict, TransactionNode } from "./commit-plan.ts";
-import {
-  firstOf,
-  isMoved,
-  overRanges,
-  partsOfSpans,
-  rangesAtOnce,
-  type RangePart,
-} from "./over-ranges.ts";
+import { firstOf, isMoved, overRanges, partsOfSpans, type RangePart } from "./over-ranges.ts";
 import type { Moved, Router } from "./router.ts";
 import type { Waiter } from "./wait-policy.ts";
 
@@ -103,7 +96,6 @@ export async function refreshSpans(
       (onlyRemovals ? wholeInOneRange(node.router, items) : undefined) ??
       partsOfSpans(node.router, items, signal),
     refreshPart,
-    rangesAtOnce.reads,
   );
   return answers.find((answer) => answer.kind === "conflict");
 }
