@@ -14,6 +14,8 @@ export interface ShownChange {
 
 /** What people did longer ago than this is hardly why something is wrong now. */
 const suspectMs = 24 * 3_600_000;
+/** For so long a loss stands above the changes that followed it. */
+const harmFirstMs = 15 * 60_000;
 
 /** What people did comes first: it is what most incidents begin with. Then what befell the cluster. */
 export function ChangesCard({
@@ -26,7 +28,9 @@ export function ChangesCard({
   time: TimeFormat;
 }) {
   const acts = byPeople.filter(({ atMs }) => time.nowMs - atMs < suspectMs);
-  const others = latest.filter(({ by }) => by === "cluster");
+  const rankOf = ({ isHarm, atMs }: TimelineEvent) =>
+    isHarm && time.nowMs - atMs < harmFirstMs ? 0 : 1;
+  const others = latest.filter(({ by }) => by === "cluster").sort((a, b) => rankOf(a) - rankOf(b));
   return (
     <Card
       title="What changed"

@@ -5,6 +5,7 @@ import { afterEach, describe, expect, test, vi } from "vitest";
 import { sampleNowMs } from "@holo-fusion/admin-api/testing/samples";
 import { answering, evidence, silent, topologyWithout, viewOf } from "../../cluster/fixtures.ts";
 import { serviceLevelsOf } from "../../cluster/service-levels.ts";
+import { eventOfChange, type TimelineEvent } from "../../cluster/timeline.ts";
 import type { Live } from "../live/live.tsx";
 import { SituationView } from "./situation-view.tsx";
 
@@ -23,7 +24,7 @@ afterEach(cleanup);
 
 const time = { zone: "UTC", nowMs: sampleNowMs };
 
-function show(given: ReturnType<typeof evidence>): void {
+function show(given: ReturnType<typeof evidence>, latest: readonly TimelineEvent[] = []): void {
   const page: ReactElement = (
     <SituationView
       view={viewOf(given)}
@@ -31,7 +32,7 @@ function show(given: ReturnType<typeof evidence>): void {
       samples={[]}
       levels={serviceLevelsOf([], sampleNowMs)}
       byPeople={[]}
-      latest={[]}
+      latest={latest}
       time={time}
     />
   );
@@ -44,6 +45,20 @@ const oneDown = evidence({
 });
 
 describe("the Situation page", () => {
+  test("lists a recent death above what followed it, and an old one in its place", () => {
+    show(oneDown, [
+      eventOfChange(3, sampleNowMs - 1_000, { kind: "leasesMoved", count: 40, to: [1] }),
+      eventOfChange(2, sampleNowMs - 5_000, { kind: "nodeDown", nodeId: 2, reason: "recent" }),
+      eventOfChange(1, sampleNowMs - 3_600_000, { kind: "nodeDown", nodeId: 3, reason: "old" }),
+    ]);
+    const rows = screen.getByRole("list", { name: "The cluster itself" }).children;
+    expect(Array.from(rows, (row) => row.textContent)).toEqual([
+      expect.stringContaining("Node 2"),
+      expect.stringContaining("40"),
+      expect.stringContaining("Node 3"),
+    ]);
+  });
+
   test("when all is well says so and claims no problem", () => {
     show(evidence());
     expect(screen.getByRole("heading", { level: 1 }).textContent).toMatch(/^All 3 nodes are ready/);

@@ -44,8 +44,10 @@ export function WorstFirstCard({
             <tr>
               <HeaderCell>Problem</HeaderCell>
               <HeaderCell>Harm</HeaderCell>
-              <HeaderCell>Since</HeaderCell>
-              <HeaderCell numeric>Lasts</HeaderCell>
+              <HeaderCell className="max-small:hidden">Since</HeaderCell>
+              <HeaderCell numeric className="max-small:hidden">
+                Lasts
+              </HeaderCell>
               <HeaderCell>
                 <span className="sr-only">Where</span>
               </HeaderCell>
@@ -54,17 +56,23 @@ export function WorstFirstCard({
           <tbody>
             {problems.map((problem) => {
               const words = wordsOfProblem(problem, time);
+              const lasts = formatDuration(time.nowMs - problem.sinceMs);
               return (
                 <Row key={problem.id}>
-                  <RowHeader className="min-w-64 py-2 font-medium whitespace-normal">
+                  <RowHeader className="small:min-w-64 py-2 font-medium whitespace-normal">
                     {words.title}
                     <span className="block text-small font-normal text-ink-2">{words.detail}</span>
                   </RowHeader>
                   <Cell>
                     <Badge kind={problem.tone}>{problem.tone === "crit" ? "now" : "at risk"}</Badge>
+                    <span className="block text-small text-ink-2 small:hidden">for {lasts}</span>
                   </Cell>
-                  <Cell className="whitespace-nowrap">{formatTime(problem.sinceMs, time)}</Cell>
-                  <Cell numeric>{formatDuration(time.nowMs - problem.sinceMs)}</Cell>
+                  <Cell className="whitespace-nowrap max-small:hidden">
+                    {formatTime(problem.sinceMs, time)}
+                  </Cell>
+                  <Cell numeric className="max-small:hidden">
+                    {lasts}
+                  </Cell>
                   <Cell>
                     <Link href={placeOfProblem(problem)} className="whitespace-nowrap">
                       Show
