@@ -128,13 +128,16 @@ function mergeNode(
     asked.failingSinceMs !== undefined &&
     nowMs - heardAgoMs <= asked.failingSinceMs;
   const isSilent = asked.failures >= silentAfterFailures && !isUndecided;
+  // An answer from before the console's start does not contradict the peers.
+  const isOutdated = nowMs - (asked.answeredAtMs ?? 0) > topologyFreshMs;
+  const peersCallDead = peerLiveness === "dead";
 
   const health = asked.answer?.node.health ?? summary?.health;
   const condition = conditionOf({
     isSilent,
-    hasAnswered: asked.answeredAtMs !== undefined && !isSilent,
+    hasAnswered: asked.answeredAtMs !== undefined && !isSilent && !(peersCallDead && isOutdated),
     peersHear,
-    peersCallDead: peerLiveness === "dead",
+    peersCallDead,
     health,
   });
   return {

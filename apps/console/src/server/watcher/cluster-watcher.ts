@@ -210,10 +210,12 @@ export class ClusterWatcher {
 
   #restore(evidence: Evidence): void {
     this.#topology = evidence.topology;
+    // A silent node is not told of again. Silence of all was most likely a stop of the cluster with its console.
+    const hadContact = evidence.nodes.some(({ failures }) => failures === 0);
     for (const known of evidence.nodes) {
       this.#ask(known.address);
       const asked = this.#asked.get(known.address);
-      if (asked !== undefined) asked.evidence = { ...known, failures: 0 };
+      if (asked !== undefined) asked.evidence = hadContact ? known : { ...known, failures: 0 };
     }
   }
 
