@@ -1,10 +1,10 @@
 import { assert } from "#base/assert.ts";
-import { compareBytes, equalBytes, hex, keyAfter, keyOf, keyString } from "#base/bytes.ts";
+import { equalBytes, hex, keyAfter, keyOf, keyString } from "#base/bytes.ts";
 import { isSqlError, SqlError } from "#base/errors.ts";
 import { isBefore, zeroTimestamp, type Timestamp } from "#base/hlc.ts";
-import type { RangeId, Span } from "#base/ids.ts";
+import type { Span } from "#base/ids.ts";
 import { isAdvisoryLockKey, tableIdOf, tableSpan } from "#base/keys.ts";
-import { containsKey, containsSpan } from "#base/spans.ts";
+import { containsKey } from "#base/spans.ts";
 import type { RangeLocation } from "#cluster/range-locations.ts";
 import {
   lockKeysMax,
@@ -16,6 +16,7 @@ import {
 import type { BlockedResponse, IntentsResponse, LockedResponse } from "#range/range-responses.ts";
 import { isTableLock, type LockStrength } from "#range/lock-owner.ts";
 import type { BeginOptions } from "./api.ts";
+import { AskedRanges } from "./asked-ranges.ts";
 import type { TransactionNode } from "./commit-plan.ts";
 import { expectationsOf, isCheckedForChanges, type Seen } from "./expectations.ts";
 import { ExplicitLocks } from "./explicit-locks.ts";
@@ -31,6 +32,8 @@ import { letWritersFinish, type WantedGrace } from "./table-grace.ts";
 
 /** The expectations of so many keys are made in a few milliseconds. */
 const sliceKeys = 1_000;
+/** For up to so many ranges, to search the writes for each is quicker than to find the range of each write. */
+const fewRangesMax = 8;
 
 export interface LockAttempt extends LockOptions {
   /** With `wait`: `WouldWait` instead of a wait for a lock. Keys before that one stay locked. */
@@ -89,11 +92,8 @@ export class TransactionLocks {
   /** Keys that were locked and are in neither of the maps, as often as they were. */
   #unexpectedCount = 0;
   #savepoints = 0;
-  /** Number of savepoints when a lock was last requested; -1 for never. */
-  #savepointsAsked = -1;
   #releasing: Promise<void> | undefined;
-  /** For each range where locks were requested, the span of their keys. */
-  readonly #asked = new Map<RangeId, Span>();
+  readonly #asked = new AskedRanges();
   #granted: GrantedLocks | undefined;
   #explicit: ExplicitLocks | undefined;
 
@@ -335,12 +335,12 @@ export class TransactionLocks {
       this.#expected.pop();
     }
     this.#explicit?.rollbackTo(savepoints);
-    if (this.#savepointsAsked < savepoints) return;
-    this.#savepointsAsked = savepoints - 1;
+    const spans = this.#asked.takeSince(savepoints);
+    if (spans.length === 0) return;
     this.#granted = undefined;
     this.#transaction.releasedAtMs = this.#node.runtime.clock.monotonicMs();
     const before = this.#releasing;
-    this.#releasing = this.#unlock(this.#askedSpans(), savepoints).then(() => before);
+    this.#releasing = this.#unlock(spans, savepoints).then(() => before);
   }
 
   /** When the key was locked against changes; undefined if it was not. */
@@ -389,11 +389,19 @@ export class TransactionLocks {
   release(written: readonly CommitWrite[]): void {
     this.#node.lockWaits.remove(this.#transaction);
     const { router } = this.#node;
-    const spans = this.#askedSpans().filter((span) => {
+    const asked = this.#asked.spans;
+    const writtenRanges =
+      asked.length > fewRangesMax
+        ? new Set(written.map(({ key }) => router.find(key)?.descriptor.rangeId))
+        : undefined;
+    const spans = asked.filter((span) => {
       // If the range has been divided since, whoever waits there asks this node, and learns that it is over.
       const location = router.find(span.start);
       const range = location?.descriptor.span ?? span;
-      if (written.some(({ key }) => containsKey(range, key))) return false;
+      const isTold =
+        (location && writtenRanges?.has(location.descriptor.rangeId)) ??
+        written.some(({ key }) => containsKey(range, key));
+      if (isTold) return false;
       return location === undefined || !this.#unlockHere(location, span);
     });
     if (spans.length > 0) void this.#unlock(spans, 0);
@@ -430,19 +438,8 @@ export class TransactionLocks {
     }
   }
 
-  #askedSpans(): readonly Span[] {
-    const spans = [...this.#asked.values()];
-    return spans.length > 1 ? spans.sort((a, b) => compareBytes(a.start, b.start)) : spans;
-  }
-
-  #note({ descriptor: { rangeId, span } }: RangeLocation, keys: readonly Uint8Array[]): void {
-    this.#savepointsAsked = this.#savepoints;
-    // The key's range may change later. The locks requested here are within these bounds.
-    const known = this.#asked.get(rangeId);
-    const bounds =
-      known === undefined ? spanCovering(keys.map((key) => ({ key }))) : widened(span, known);
-    assert(bounds !== undefined, "no keys to lock");
-    this.#asked.set(rangeId, bounds);
+  #note({ descriptor }: RangeLocation, keys: readonly Uint8Array[]): void {
+    this.#asked.note(descriptor, keys, this.#savepoints);
   }
 
   /**
@@ -516,12 +513,6 @@ function expectationsOfKeys(
     if (!isWritten(key)) seen.push({ span: { start: key, end: keyAfter(key) }, since });
   }
   return expectationsOf(seen, onlyRemovals ? "kept" : "locked");
-}
-
-/** A range keeps its start, but earlier locks may lie in a half that it has lost since. */
-function widened(range: Span, earlier: Span): Span {
-  if (range === earlier || containsSpan(range, earlier)) return range;
-  return { start: range.start, end: earlier.end };
 }
 
 /** Where the lock meets intents of others. */

@@ -129,3 +129,18 @@ test("locks in 200 ranges take a few round trips, and a schema change asks each 
     expect(requests, text).toBeLessThan(12 * rangeCount);
   }
 });
+
+test("a rollback to a savepoint tells only the ranges that were locked since", async () => {
+  const { cluster, holder, reader } = await smallRanges();
+  const measured = measuring(cluster, reader);
+  const free = () => cluster.time.run(holder("SELECT id FROM t FOR UPDATE SKIP LOCKED"));
+  await measured("BEGIN; SELECT FROM t WHERE id > 4 FOR UPDATE; SAVEPOINT a");
+  await measured("SELECT FROM t WHERE id = 1 FOR UPDATE; SAVEPOINT b");
+  const { requests } = await measured("SELECT FROM t WHERE id = 3 FOR UPDATE; ROLLBACK TO b");
+  expect(requests).toBeLessThan(10);
+  await cluster.time.runFor(100);
+  expect(await free()).toBe("2 3 4");
+  await measured("ROLLBACK TO a");
+  await cluster.time.runFor(100);
+  expect(await free()).toBe("1 2 3 4");
+});
