@@ -166,6 +166,14 @@ export class LockWaits {
     return ended;
   }
 
+  /** Those that are over: their locks may be taken over. */
+  async endedAmong(owners: readonly LockOwner[]): Promise<readonly TransactionId[]> {
+    const standings = await this.#ask(owners);
+    return owners.flatMap(({ transactionId }, at) =>
+      standings[at]?.kind === "over" ? [transactionId] : [],
+    );
+  }
+
   /** Whom these transactions wait for, and so on from there, by their ids in hex. Those that do not wait are left out. */
   async waitsBehind(owners: readonly LockOwner[]): Promise<WaitGraph> {
     const graph = new Map<string, readonly LockOwner[]>();
@@ -196,10 +204,7 @@ export class LockWaits {
   async #sweep(locks: LockTable): Promise<void> {
     const { clock } = this.#runtime;
     const owners = locks.holdersSince(clock.wallMs() - sweepMs);
-    const standings = await this.#ask(owners);
-    for (const [at, { transactionId }] of owners.entries()) {
-      if (standings[at]?.kind === "over") locks.release(transactionId, clock.wallMs());
-    }
+    for (const id of await this.endedAmong(owners)) locks.release(id, clock.wallMs());
   }
 
   /** `path` leads from the transaction that this one waits for to the one that waits for it. */

@@ -51,6 +51,7 @@ export async function tableLockKeys(
  * - A writer may wait for a row of another table, whose holder is kept out of this one. That holder is admitted, too.
  * - Whoever is admitted and still waits for this transaction wants one of its other locks, and is not waited for. So the grace is part of no
  *   deadlock.
+ * - It ends at another lock of the table, unless that is left over from a transaction that has ended, as between two steps of a migration.
  */
 export async function letWritersFinish(
   { router, lockWaits, runtime: { clock } }: TransactionNode,
@@ -64,8 +65,16 @@ export async function letWritersFinish(
     for (const owner of owners) admitted.set(nameOf(owner), owner.transactionId);
   };
   let stuck: ReadonlySet<string> = new Set();
+  const ended: TransactionId[] = [];
+  const examined = new Set<string>();
   for (let round = 1; clock.monotonicMs() < untilMs; round++) {
-    const awaited = await askRound(router, keys, [...admitted.values()], wanted);
+    const known = { admitted: [...admitted.values()], ended };
+    const { awaited, stoppedAt } = await askRound(router, keys, known, wanted);
+    if (stoppedAt !== undefined && awaited?.length === 0 && !examined.has(hex(stoppedAt))) {
+      examined.add(hex(stoppedAt));
+      ended.push(...(await lockWaits.endedAmong(await holdersOf(router, stoppedAt, wanted))));
+      continue;
+    }
     if (awaited !== undefined && round % roundsPerSearch === 0) {
       const waits = await lockWaits.waitsBehind(awaited);
       stuck = stuckBehind(nameOf(wanted.owner), waits, admitted);
@@ -95,13 +104,19 @@ async function oneKeyPerNode(
   return keys.sort(compareBytes);
 }
 
-/** The writers to wait for. Undefined: a range has changed. */
+interface Round {
+  /** The writers to wait for. Undefined: a range has changed. */
+  readonly awaited: readonly LockOwner[] | undefined;
+  /** Others hold this key of a table. */
+  readonly stoppedAt?: Uint8Array;
+}
+
 async function askRound(
   router: Router,
   keys: readonly Uint8Array[],
-  admitted: readonly TransactionId[],
+  { admitted, ended }: Pick<LockGrace, "admitted"> & Pick<LockRequest, "ended">,
   { owner, strength, savepoints, failsAll, signal, locking }: WantedGrace,
-): Promise<readonly LockOwner[] | undefined> {
+): Promise<Round> {
   const awaited: LockOwner[] = [];
   for (let at = 0; at < keys.length; at += lockKeysMax) {
     const some = keys.slice(at, at + lockKeysMax);
@@ -117,17 +132,35 @@ async function askRound(
         conflict: "grace",
         grace: { admitted, failsAll },
         waitMs: 0,
-        ended: [],
+        ended,
       };
       const answer = await router.execute(firstOf(items), request, { signal, location });
-      if (isMoved(answer)) return undefined;
+      if (isMoved(answer)) return { awaited: undefined };
       assert(answer.kind === "blocked", `a grace was answered with ${answer.kind}`);
       awaited.push(...answer.blockers);
       // All take a table's keys in their order, so two never hold a part each.
-      if (answer.keys.length > 0) return awaited;
+      if (answer.keys.length > 0) return { awaited, stoppedAt: firstOf(answer.keys) };
     }
   }
-  return awaited;
+  return { awaited };
+}
+
+/** A grace does not name who has locked the table, so this asks for its key without one. */
+async function holdersOf(
+  router: Router,
+  key: Uint8Array,
+  { owner, strength, signal, ...wanted }: WantedGrace,
+): Promise<readonly LockOwner[]> {
+  // No other lock of the transaction has this savepoint yet.
+  const savepoints = wanted.savepoints + 1;
+  const lock = { owner, keys: [key], strength, savepoints, ended: [], waitMs: 0 };
+  const answer = await router.execute(key, { kind: "lock", conflict: "wait", ...lock }, { signal });
+  if (answer.kind === "blocked") return answer.blockers;
+  // It was free by now, and without a grace the lock would keep the open writers out.
+  const { transactionId } = owner;
+  const spans = [{ start: key, end: keyAfter(key) }];
+  await router.execute(key, { kind: "unlock", transactionId, spans, savepoints }, { signal });
+  return [];
 }
 
 /** The admitted ones that wait for `self`, and all that wait for those. */

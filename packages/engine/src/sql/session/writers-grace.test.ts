@@ -17,8 +17,8 @@ const statements = [
 afterEach(() => void vi.restoreAllMocks());
 
 /** Node 3 serves the rows of t from 8 on, and the other tables. */
-async function open() {
-  const table = await openSplitTable({ seed: 19, statements });
+async function open(seed = 19) {
+  const table = await openSplitTable({ seed, statements });
   const { cluster, time, connect } = table;
   const { replicaOperations } = cluster.node(1).running.cluster;
   await time.run(replicaOperations.transferLease(3, 3));
@@ -279,8 +279,9 @@ test("SKIP LOCKED finds the free rows in a block that has waited for their table
   expect(await time.run(taking)).toMatch(/\n2\nSELECT 1$/);
 });
 
-test("no block fails beside a series of changes", async () => {
-  const { run, keepWriting, checkIndexes } = await open();
+// In most runs some change begins before the last one's lock is released.
+test.for([1, 10, 12, 19])("no block fails beside a series of changes (seed %i)", async (seed) => {
+  const { run, keepWriting, checkIndexes } = await open(seed);
   const writers = keepWriting([1, 2, 3], 1, (_, session) => {
     const update = (id: number) => `UPDATE t SET n = n + 1 WHERE id = ${id}`;
     return `${begin}; ${update(1 + (session % 2))}; SELECT pg_sleep(0.05); ${update(9)}; COMMIT`;
