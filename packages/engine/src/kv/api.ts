@@ -229,7 +229,7 @@ export interface ReadOptions {
   readonly isTentative?: boolean;
   /**
    * No version above the snapshot is uncertain here: whoever writes these keys also writes one that the transaction has read, and
-   * that read would have met it.
+   * that read would have met it. Or the caller only estimates, and would rather miss the latest commits than get 40001.
    */
   readonly isCertain?: boolean;
   /** Of keys: where values are long, the answer ends after a few megabytes of them. It has those of the first keys, one at least. */

@@ -144,3 +144,23 @@ test("a rollback to a savepoint tells only the ranges that were locked since", a
   await cluster.time.runFor(100);
   expect(await free()).toBe("1 2 3 4");
 });
+
+test("schema changes beside writers of many ranges get no conflict from their count of the rows", async () => {
+  const { cluster, holder, reader } = await smallRanges();
+  let isOver = false;
+  const write = async () => {
+    for (let round = 0; !isOver; round++) {
+      const ids = [1, 2, 3, 4].map((step) => 1 + ((round * 37 + step * 101) % rowCount));
+      await holder(`UPDATE t SET n = n + 1 WHERE id IN (${ids.join(", ")})`);
+    }
+  };
+  const change = async () => {
+    const answers = [];
+    for (const text of ["CREATE INDEX ON t (n)", "ALTER TABLE t ADD CHECK (n >= 0)"])
+      answers.push(await reader(text), await reader(text));
+    isOver = true;
+    return answers;
+  };
+  const [, answers] = await cluster.time.run(Promise.all([write(), change()]));
+  expect(answers).toEqual(["", "", "", ""]);
+});

@@ -123,7 +123,8 @@ export async function hasMoreRows(
     let left = rows;
     let span: Span | undefined = indexSpan(table.id, table.primaryIndex.id);
     while (span !== undefined) {
-      const chunk = await transaction.scan(span, { rowsMax: Math.min(left + 1, 1_000) });
+      const rowsMax = Math.min(left + 1, 1_000);
+      const chunk = await transaction.scan(span, { rowsMax, isCertain: true });
       left -= chunk.rows.length;
       if (left < 0) return true;
       ({ rest: span } = chunk);

@@ -52,7 +52,8 @@ async function countRows(
     let rows = 0;
     let rest: Span | undefined = indexSpan(id, primaryIndex.id);
     while (rest !== undefined && rows < countedRowsMax) {
-      const chunk = await transaction.scan(rest, { rowsMax: batchRows, isLong: rows > 0 });
+      const options = { rowsMax: batchRows, isLong: rows > 0, isCertain: true };
+      const chunk = await transaction.scan(rest, options);
       rows += chunk.rows.length;
       ({ rest } = chunk);
       await work.pacer.pace();
