@@ -91,7 +91,8 @@ export class QuietSpans {
     if (refusal !== undefined) return refusal;
     if (!range.holdsSpan(span)) return range.mismatch([span]);
     this.#find(span).withheldUntil = addMs(hlc.now(), withheldMs);
-    await this.#runOut([{ key: span.start }]);
+    // It waits as a writer does. A merge or another change forgets the time above, and renewals would then go on for ever.
+    await this.clearance([{ key: span.start }]);
     return { kind: "withheld" };
   }
 
