@@ -76,6 +76,8 @@ export async function letWritersFinish(
       continue;
     }
     if (awaited !== undefined && round % roundsPerSearch === 0) {
+      // A commit releases the locks of its own ranges, and a writer may have waited for the table in another.
+      ended.push(...(await lockWaits.endedAmong(awaited)));
       const waits = await lockWaits.waitsBehind(awaited);
       stuck = stuckBehind(nameOf(wanted.owner), waits, admitted);
       for (const blockers of waits.values()) admit(blockers);

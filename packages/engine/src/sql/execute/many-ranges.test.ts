@@ -37,7 +37,7 @@ async function smallRanges() {
     delayMsMin: roundTripMs / 2,
     delayMsMax: roundTripMs / 2,
   });
-  return { cluster, holder, reader };
+  return { cluster, holder, reader, connect };
 }
 
 function measuring(cluster: SimCluster, reader: (text: string) => Promise<string | undefined>) {
@@ -163,4 +163,22 @@ test("schema changes beside writers of many ranges get no conflict from their co
   };
   const [, answers] = await cluster.time.run(Promise.all([write(), change()]));
   expect(answers).toEqual(["", "", "", ""]);
+});
+
+test("a schema change does not wait for a writer that had waited for the last one, and has ended", async () => {
+  const { cluster, holder, reader, connect } = await smallRanges();
+  const { time } = cluster;
+  const late = await connect(3);
+  const update = (id: number) =>
+    `BEGIN ISOLATION LEVEL READ COMMITTED; UPDATE t SET n = 1 WHERE id = ${id}`;
+  await time.run(holder(update(1)));
+  const changing = reader("ALTER TABLE t ALTER n SET DEFAULT 1");
+  await time.runFor(600);
+  const writing = late(`${update(300)}; UPDATE t SET n = 1 WHERE id = 350; END`);
+  await time.runFor(100);
+  expect(await time.run(Promise.all([holder("END"), changing, writing]))).toEqual(["", "", ""]);
+  const measured = measuring(cluster, reader);
+  const { answer, roundTrips } = await measured("ALTER TABLE t ALTER n SET DEFAULT 2");
+  expect(answer).toBe("");
+  expect(roundTrips * roundTripMs).toBeLessThan(1_000);
 });
