@@ -230,7 +230,12 @@ test.each<{ action: Action; parts?: Partial<SnapshotParts>; reason: RegExp; reme
     remedy: /key yourself/,
   },
   { action: split, parts: { topology: lost }, reason: /no majority/, remedy: /nodes 2 and 3/ },
-  { action: split, parts: busy, reason: /are being merged/, remedy: /--cancel/ },
+  {
+    action: split,
+    parts: { merges: [{ ...adminMerge(), isPaused: true }] },
+    reason: /are being merged/,
+    remedy: /--cancel/,
+  },
   {
     action: {
       kind: "split",
@@ -438,8 +443,15 @@ test("a shard is split while its replicas are on their way elsewhere, and not am
     progressAtMs: 0,
   };
   expect((await start({ moves: [move] }).runner.plan(split)).refusal).toBeUndefined();
-  const merging = await start({ merges: [adminMerge()] }).runner.plan(split);
+  const { runner, runtime } = start({ merges: [adminMerge()] });
+  const merging = await runtime.clock.time.run(runner.plan(split));
   expect(merging.refusal?.reason).toContain("being merged");
+});
+
+test("a split waits a moment for a merge to end", async () => {
+  const { runner, runtime, seen } = start({ merges: [adminMerge()] });
+  runtime.clock.after(500, () => (seen.snapshot = adminScene()));
+  expect((await runtime.clock.time.run(runner.plan(split))).refusal).toBeUndefined();
 });
 
 test("a cap on shards refuses one more", async () => {

@@ -115,7 +115,7 @@ test("the line that a plan ends with applies it, and only it", async () => {
     code: 0,
     out: "ok left_shard_id=2 right_shard_id=9\nShard 2 ends at 0x70 now; shard 9 begins there.\n",
   });
-  seen.snapshot = adminScene({ merges: [adminMerge()] });
+  seen.snapshot = adminScene({ merges: [{ ...adminMerge(), isPaused: true }] });
   const late = await run(`split --hex --split-key 70 --plan ${hash} --yes`);
   expect(late.code).toBe(3);
   expect(late.out).toContain("STALE");

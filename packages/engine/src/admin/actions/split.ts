@@ -90,6 +90,7 @@ function draft(
 ): Draft<Split> {
   const place = snapshot.names.label(key);
   const { rangeId, leaseholder } = range;
+  const merge = snapshot.mergeOf(rangeId);
   return {
     action: { kind: "split", rangeId: action.rangeId ?? rangeId, key, indexKey: undefined },
     title: `Split ${shardWords(range)} at ${place}`,
@@ -128,7 +129,12 @@ function draft(
       fitsTheCap(snapshot, operations.knobs.values.rangesMax),
       servesWrites(snapshot, range),
       // A move goes on with the left half, and placement sees to the right one.
-      { ...isIdle(snapshot, range), warning: snapshot.mergeOf(rangeId) === undefined },
+      // Nodes merge by themselves, as after DROP, so a script's split must not depend on the moment.
+      {
+        ...isIdle(snapshot, range),
+        warning: merge === undefined,
+        passing: merge?.isPaused === false,
+      },
       allAnswered(snapshot),
     ],
     inverse: { kind: "merge", leftRangeId: rangeId, rightRangeId: undefined },
@@ -137,7 +143,7 @@ function draft(
     sql: splitSql(snapshot.names.placeOf(key)),
     tier: 3,
     confirmation: shardName(range),
-    observed: [observedRange(range), snapshot.mergeOf(rangeId) !== undefined],
+    observed: [observedRange(range), merge !== undefined],
   };
 }
 
