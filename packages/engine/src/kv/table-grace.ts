@@ -59,15 +59,15 @@ export async function letWritersFinish(
   wanted: WantedGrace,
 ): Promise<void> {
   const untilMs = clock.monotonicMs() + Math.min(tableGraceMs, wanted.timeoutMs || Infinity);
-  const keys = await oneKeyPerNode(router, tableIds, wanted.signal);
   const admitted = new Map<string, TransactionId>();
   const admit = (owners: readonly LockOwner[]): void => {
     for (const owner of owners) admitted.set(nameOf(owner), owner.transactionId);
   };
-  let stuck: ReadonlySet<string> = new Set();
   const ended: TransactionId[] = [];
   const examined = new Set<string>();
   for (let round = 1; clock.monotonicMs() < untilMs; round++) {
+    // Leases may move meanwhile.
+    const keys = await oneKeyPerNode(router, tableIds, wanted.signal);
     const known = { admitted: [...admitted.values()], ended };
     const { awaited, stoppedAt } = await askRound(router, keys, known, wanted);
     if (stoppedAt !== undefined && awaited?.length === 0 && !examined.has(hex(stoppedAt))) {
@@ -75,17 +75,18 @@ export async function letWritersFinish(
       ended.push(...(await lockWaits.endedAmong(await holdersOf(router, stoppedAt, wanted))));
       continue;
     }
+    if (awaited?.length === 0) return;
     if (awaited !== undefined && round % roundsPerSearch === 0) {
       // A commit releases the locks of its own ranges, and a writer may have waited for the table in another.
       ended.push(...(await lockWaits.endedAmong(awaited)));
       const waits = await lockWaits.waitsBehind(awaited);
-      stuck = stuckBehind(nameOf(wanted.owner), waits, admitted);
+      const stuck = stuckBehind(nameOf(wanted.owner), waits, admitted);
       for (const blockers of waits.values()) admit(blockers);
       const open = new Map(awaited.map((owner) => [nameOf(owner), owner]));
       for (const name of stuck) open.delete(name);
+      if (open.size === 0) return;
       wanted.waiting(firstOf(keys), [...open.values()].slice(0, blockersMax));
     }
-    if (awaited?.every((owner) => stuck.has(nameOf(owner))) === true) return;
     admit(awaited ?? []);
     await clock.sleep(Math.min(round, pauseMsMax), wanted.signal);
   }

@@ -221,6 +221,12 @@ export class LockTable {
     return found;
   }
 
+  /** Whether the key is that of a table whose lock lets the transaction write on. */
+  admits(transactionId: Uint8Array, key: Uint8Array): boolean {
+    const entry = this.hasTableLocks ? this.#keys.get(keyString(key)) : undefined;
+    return entry !== undefined && mayPassTable(entry, tagName(transactionId), false);
+  }
+
   /** See table-grace.ts. */
   lockWithGrace(request: GraceRequest, nowMs: number): Grace {
     const locks: GracedLocks = {
@@ -234,7 +240,7 @@ export class LockTable {
       },
       callBack: (name, waiter) => {
         this.#leave(name, waiter, nowMs);
-        waiter.go?.("gone");
+        waiter.go?.("admitted");
       },
     };
     return lockWithGrace(locks, request, nowMs);
@@ -437,15 +443,20 @@ export class LockTable {
     return { records, total };
   }
 
-  /** The locks of the same keys, in the order in which another table must acquire them to reach the same state. */
+  /**
+   * The locks of the same keys, in the order in which another table must acquire them to reach the same state. A table lock that still admits
+   * writers is left out, since it would arrive as one that does not. The next round of its grace takes it there.
+   */
   grants(
     spans: readonly Span[],
     countMax = Infinity,
   ): readonly (LockPlace & { readonly sinceMs: number })[] {
     const { names } = allSteps(firstNames(this.#keys, spans, countMax));
     return listedKeys(this.#keys, names).flatMap(({ key, holders }) =>
-      holders.flatMap(({ owner, sinceMs, grants }) =>
-        grants.map((grant) => ({ key, owner, sinceMs, ...grant })),
+      holders.flatMap(({ owner, sinceMs, grants, admission }) =>
+        admission?.mayWrite === true
+          ? []
+          : grants.map((grant) => ({ key, owner, sinceMs, ...grant })),
       ),
     );
   }

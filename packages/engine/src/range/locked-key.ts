@@ -46,9 +46,10 @@ export interface Waiter extends Omit<LockPlace, "key"> {
 
 /**
  * `granted`: the transaction has the lock. `gone`: the place was removed, because its transaction is over or
- * its range is served elsewhere.
+ * its range is served elsewhere. `admitted`: the lock of a table lets it by after all.
  */
-export type WaitEnded = (outcome: "granted" | "gone") => void;
+export type WaitOutcome = "granted" | "gone" | "admitted";
+export type WaitEnded = (outcome: WaitOutcome) => void;
 
 /** Who holds a key, and who waits for it. */
 export interface LockedKey {

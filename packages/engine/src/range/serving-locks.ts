@@ -12,7 +12,7 @@ import { answerBytesMax } from "./evaluate.ts";
 import { clockOffsetMsMax } from "./hlc-clock.ts";
 import { intentsInSpans, intentsOnKeys } from "./intent-checks.ts";
 import { isTableLock, type LockOwner } from "./lock-owner.ts";
-import type { LockPlace } from "./locked-key.ts";
+import type { LockPlace, WaitOutcome } from "./locked-key.ts";
 import { spanOfKeys, type ServedRange } from "./served-range.ts";
 import type { GraceRequest } from "./table-grace.ts";
 import { coordinatorOf } from "./transaction-id.ts";
@@ -58,6 +58,13 @@ export class ServingLocks {
       if (intents !== undefined) return intents;
     }
     const only = keys.length === 1 ? keys[0] : undefined;
+    // A commit that has met the lock of a table waits for it at its key.
+    if (
+      only !== undefined &&
+      strength === "keyShare" &&
+      this.#range.locks.admits(owner.transactionId, only)
+    )
+      return this.#read(request, noPlaces, signal);
     if (only !== undefined && this.#tableKey(request) === undefined) {
       const place = { key: only, owner, strength, savepoints, takesPending };
       if (this.#acquire(place)) return this.#read(request, noPlaces, signal);
@@ -186,6 +193,7 @@ export class ServingLocks {
       const late = this.#refuse(request);
       if (late !== undefined) return late;
       if (outcome === "gone") return this.#blocked(place);
+      if (outcome === "admitted") return this.lock(request, signal);
     }
     return undefined;
   }
@@ -226,7 +234,7 @@ export class ServingLocks {
     place: LockPlace,
     waitMs: number,
     signal: Cancellation | undefined,
-  ): Promise<"granted" | "gone" | "late"> {
+  ): Promise<WaitOutcome | "late"> {
     const { locks, node } = this.#range;
     const { clock } = node.runtime;
     return new Promise((resolve) => {

@@ -32,7 +32,7 @@ export interface GracedLocks {
   readonly tableKeys: ReadonlySet<string>;
   /** Locks the key, and returns its state for changing. Undefined if that would need a wait. */
   take(place: LockPlace): LockedKey | undefined;
-  /** Takes the waiter out of the queue, so that it asks again. */
+  /** Takes the waiter out of the queue, so that its request goes on. */
   callBack(name: string, waiter: Waiter): void;
 }
 

@@ -1,5 +1,7 @@
 import { afterEach, expect, test, vi } from "vitest";
 import { LockWaits } from "#kv/lock-waits.ts";
+import { calmLink } from "#runtime/sim/sim-network.ts";
+import { SimRandom } from "#runtime/sim/sim-random.ts";
 import { StaleRows } from "#sql/execute/stale-rows.ts";
 import { StatementRun } from "#sql/execute/statement-run.ts";
 import { openSplitTable } from "#testing/split-table.ts";
@@ -300,3 +302,47 @@ test.for([1, 10, 12, 19])("no block fails beside a series of changes (seed %i)",
   expect(await writers.stop()).toEqual([]);
   await checkIndexes();
 });
+
+test.for([1, 3])(
+  "a block is waited for although the lease of its row moves to node %i meanwhile",
+  async (nodeId) => {
+    const { cluster, time, writer, migrator, endsWithin } = await open();
+    await time.run(writer(`${begin}; UPDATE t SET n = 0 WHERE id = 1`));
+    const changing = migrator("ALTER TABLE t RENAME n TO m");
+    await time.runFor(600);
+    const { replicaOperations } = cluster.node(1).running.cluster;
+    const moved = await time.run(replicaOperations.transferLease(2, nodeId));
+    expect(moved.kind).toBe("done");
+    expect(await endsWithin(changing, 300)).toBe(false);
+    const rest = "UPDATE t SET n = 0 WHERE id = 2; UPDATE t SET n = 0 WHERE id = 9; COMMIT";
+    expect(await time.run(writer(rest))).toMatch(/COMMIT$/);
+    expect(await time.run(changing)).toBe("ALTER TABLE");
+  },
+);
+
+/** A block that has only locked rows of the first range has its index entries in the last one. */
+test.for([1, 2, 3, 4])(
+  "nor does one fail beside changes when messages are late (seed %i)",
+  async (seed) => {
+    const { cluster, time, run, keepWriting, checkIndexes } = await open(seed);
+    const random = new SimRandom(seed);
+    await run("INSERT INTO t SELECT g, 0 FROM generate_series(-50, 50) g ON CONFLICT DO NOTHING");
+    const late = { delayMsMax: 4, straggleProbability: 0.05, straggleMsMax: 40 };
+    cluster.network.setFaults({ ...calmLink, ...late });
+    const writers = keepWriting([1, 2, 3, 1, 2, 3], 20, () => {
+      const ids = [random.integer(100) - 50, random.integer(100) - 50].sort((a, b) => a - b);
+      const updates = ids.map(
+        (id) => `UPDATE t SET n = n + 1 WHERE id = ${id}; SELECT pg_sleep(0.003)`,
+      );
+      return `${begin}; ${updates.join("; ")}; COMMIT`;
+    });
+    for (let round = 0; round < 12; round++) {
+      for (const change of ["CREATE INDEX by_n ON t (n)", "DROP INDEX by_n"]) {
+        expect(await run(change)).not.toContain("ERROR");
+        await time.runFor(random.between(0, 200));
+      }
+    }
+    expect(await writers.stop()).toEqual([]);
+    await checkIndexes();
+  },
+);
