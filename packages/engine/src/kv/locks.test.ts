@@ -273,8 +273,18 @@ describe("a locked key", () => {
     expect(await time.runUntil(() => cluster.leaseholder(rangeId) === to, 5_000)).toBe(true);
     const holder = cluster.kv(1).begin(readCommitted);
     await time.run(lock(holder, "k"));
+    // The right range's leaseholder learns of the merge last.
+    const heir = cluster.leaseholder(1) ?? 0;
+    cluster.network.setLinkFaults(heir, to, { ...calmLink, delayMsMin: 40, delayMsMax: 40 });
     const merged = await time.run(cluster.node(1).running.cluster.merges.merge(1));
     expect(merged.kind).toBe("done");
+    const replica = cluster.node(heir).running.stores.replica(1);
+    await time.runUntil(
+      () => replica?.descriptor !== undefined && containsKey(replica.descriptor.span, key("k")),
+      5_000,
+    );
+    const looker = cluster.kv(heir).begin(readCommitted);
+    expect((await time.run(lock(looker, "k", { conflict: "skip" }))).skipped.size).toBe(1);
     const waiting = lock(cluster.kv(2).begin(readCommitted), "k");
     expect(await isDoneWithin(cluster, waiting, 1_000)).toBe(false);
     holder.rollback();

@@ -27,7 +27,7 @@ export interface LockHandoverOptions {
 }
 
 /**
- * Sends a range's row locks ahead of its lease, or after the range was merged away. So planned changes lose
+ * Sends a range's row locks ahead of its lease, or of its merge into another. So planned changes lose
  * no locks. Waiting requests ask again at the new leaseholder. Correctness does not depend on the frame: if
  * it is late or missing, the locks are lost, as when a leaseholder dies.
  *

@@ -260,6 +260,10 @@ export class NodeReplicas {
       handOverLocks: (span, to, rangeId) => {
         if (to !== options.nodeId) this.#handover.give(span, to, rangeId);
       },
+      handOverLocksTo: (heirId, span) => {
+        const to = this.replica(heirId)?.lastLeaseholder ?? 0;
+        if (to !== 0 && to !== options.nodeId) this.#handover.give(span, to, heirId);
+      },
       hasLocksOf: (rangeId, leaseSequence) => this.#handover.hasLocksOf(rangeId, leaseSequence),
       tookLease: (descriptor, before) => this.#handover.tookLease(descriptor, before),
       descriptorsWithin: (spans) => this.#descriptorsWithin(spans),

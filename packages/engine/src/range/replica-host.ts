@@ -52,6 +52,8 @@ export interface ReplicaHost {
   merged(left: Replica, right: RangeDescriptor): void;
   /** Sends the span's row locks to the node that will serve it. */
   handOverLocks(span: Span, to: NodeId, rangeId: RangeId): void;
+  /** The same for the leaseholder of the range that is to take the span in. */
+  handOverLocksTo(heirId: RangeId, span: Span): void;
   /** Whether the locks have arrived here from the holder of that lease, or of a later one. */
   hasLocksOf(rangeId: RangeId, leaseSequence: number): boolean;
   /** A replica here has got the lease of its range. */

@@ -19,7 +19,7 @@ import { LeaseKeeper } from "./lease-keeper.ts";
 import { LogWrites } from "./log-writes.ts";
 import { LoadSampler } from "./load-sampler.ts";
 import { MemberNodes } from "./member-nodes.ts";
-import { decodeAbsorbed, type Freeze } from "./merge.ts";
+import { decodeAbsorbed, type Freeze, type MergingCommand } from "./merge.ts";
 import { OutageGuard } from "./outage-guard.ts";
 import { Proposals } from "./proposals.ts";
 import { QuickFollower } from "./quick-follower.ts";
@@ -550,10 +550,9 @@ export class Replica implements ServedReplica {
           this.#host.hlc.forward(applied.command.timestamp);
           this.#server.absorb(applied.command.timestamp);
           const { span } = applied.command.right;
-          this.#host.handOverLocks(span, this.lastLeaseholder, this.rangeId);
           this.#forgetLocks(span);
           this.#host.merged(this, applied.command.right);
-        }
+        } else this.#followFreeze(applied.command, applied.state.descriptor.span);
         this.#host.changed(this);
         break;
       case "threshold":
@@ -578,6 +577,13 @@ export class Replica implements ServedReplica {
   #forgetLocks(span: Span): void {
     const { memory, nodeId } = this.#host;
     if (this.lastLeaseholder !== nodeId) memory.locks.forget(span);
+  }
+
+  /** The locks go ahead of the merge: the left range's leaseholder applies it first, and serves the keys at once. */
+  #followFreeze(command: MergingCommand, span: Span): void {
+    if (command.kind === "unfreeze") this.#forgetLocks(span);
+    if (command.kind !== "freeze" || this.lastLeaseholder !== this.#host.nodeId) return;
+    this.#host.handOverLocksTo(command.freeze.leftRangeId, span);
   }
 
   #learnNodes(): void {
