@@ -15,7 +15,7 @@ import { IntentWriter, type Blocked, type Laid } from "./intent-writer.ts";
 import { isMoved } from "./over-ranges.ts";
 import { refreshBasis } from "./refresh.ts";
 import { outcomeUnknown } from "./router.ts";
-import { yieldMsMax } from "./wait-policy.ts";
+import { vainYieldsMax, yieldMsMax } from "./wait-policy.ts";
 import type { WriteAhead } from "./write-ahead.ts";
 
 /** How long a transaction may take from its first intent to its record. */
@@ -40,6 +40,7 @@ export async function commitAcrossRanges(
   const writeCount = plan.writes.length;
   let { id } = plan;
   let extraMs = 0;
+  let vainYields = 0;
   for (;;) {
     const intents = new IntentWriter(node, {
       signal,
@@ -60,16 +61,17 @@ export async function commitAcrossRanges(
       expiration: addMs(node.hlc.now(), allowedMs),
       label: plan.label,
     };
-    const result = await new CommitAcrossRanges(node, plan, {
+    const attempt = new CommitAcrossRanges(node, plan, {
       intents,
       laidAt: zeroTimestamp,
       transaction: () => transaction,
       last: transaction,
-    }).run();
+    });
+    const result = await attempt.run();
     if (result.kind === "blocked") await lockBlocked(plan, result.keys);
     else if (result.kind === "expired" && extraMs === 0 && writeCount >= slowNodes.writesMin) {
       extraMs = Math.min(slowNodes.msMax, slowNodes.msPerWrite * writeCount);
-    } else return result;
+    } else if (!attempt.hasYieldedInVain || vainYields++ >= vainYieldsMax) return result;
     id = withNewAttempt(id);
   }
 }
@@ -129,6 +131,7 @@ class CommitAcrossRanges {
   readonly #node: TransactionNode;
   readonly #plan: CommitPlan;
   readonly #begun: Begun;
+  hasYieldedInVain = false;
 
   constructor(node: TransactionNode, plan: CommitPlan, begun: Begun) {
     this.#node = node;
@@ -145,7 +148,11 @@ class CommitAcrossRanges {
     if (prepared.kind !== "laid") {
       void this.#clearUp({ kind: "aborted" });
       // A retry at once would meet the same older transaction again.
-      await this.#letFinish(this.#begun.intents.older);
+      const { older } = this.#begun.intents;
+      const { resolver } = this.#node;
+      const isAborted =
+        older && (await resolver.awaitDecision(older, yieldMsMax, this.#plan.signal));
+      this.hasYieldedInVain = isAborted === true && prepared.kind === "conflict";
       return prepared;
     }
     for (let { timestamp } = prepared; ;) {
@@ -251,11 +258,6 @@ class CommitAcrossRanges {
   #clearUp(outcome: TransactionOutcome): Promise<void> | undefined {
     const { intents, last, isLargeMigration = false } = this.#begun;
     return intents.clearUp(last, outcome, { isLargeMigration });
-  }
-
-  async #letFinish(older: TransactionMeta | undefined): Promise<void> {
-    if (older === undefined) return;
-    await this.#node.resolver.awaitDecision(older, yieldMsMax, this.#plan.signal);
   }
 }
 

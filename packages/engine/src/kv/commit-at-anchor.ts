@@ -23,7 +23,7 @@ import { IntentWriter, type Blocked } from "./intent-writer.ts";
 import { NeighbourChecks } from "./neighbour-checks.ts";
 import { partsOfKeys, type RangePart } from "./over-ranges.ts";
 import { refreshBasis } from "./refresh.ts";
-import { yieldMsMax } from "./wait-policy.ts";
+import { vainYieldsMax, yieldMsMax } from "./wait-policy.ts";
 
 /** Nobody can end such a transaction early, so this is how long others wait when its coordinator dies. */
 export const anchorExpirationMs = 2_000;
@@ -42,11 +42,14 @@ export async function commitAtAnchor(
   dependencies?: CommitDependencies,
 ): Promise<CommitResult | undefined> {
   if (node.knobs.clusterVersion < 11 || !isSmall(plan, node.knobs)) return undefined;
+  let vainYields = 0;
   for (let id = withoutCoordinator(plan.id); ; id = withNewAttempt(id)) {
     const parts = await partsOfKeys(node.router, plan.writes, ({ key }) => key, plan.signal);
     const division = parts.length < 2 ? undefined : divide(node, plan, parts, id);
     if (division === undefined) return undefined;
-    const result = await new CommitAtAnchor(node, plan, division, id).run(dependencies);
+    const attempt = new CommitAtAnchor(node, plan, division, id);
+    const result = await attempt.run(dependencies);
+    if (attempt.hasYieldedInVain && vainYields++ < vainYieldsMax) continue;
     if (result?.kind !== "blocked") return result;
     // Its intents are being removed, so nobody waits for it while it waits for the locks.
     await lockBlocked(plan, result.keys);
@@ -121,6 +124,7 @@ class CommitAtAnchor {
   #mayBeCommitted = false;
   /** A transaction that was in the way, and goes first. */
   #older: TransactionMeta | undefined;
+  hasYieldedInVain = false;
 
   constructor(node: TransactionNode, plan: CommitPlan, division: Division, id: Uint8Array) {
     const { targets, knobs, hlc } = node;
@@ -168,7 +172,8 @@ class CommitAtAnchor {
     this.#abort();
     // A retry at once would meet the same older transaction again.
     const older = this.#older ?? this.#intents.older;
-    if (older !== undefined) await resolver.awaitDecision(older, yieldMsMax, signal);
+    const isAborted = older && (await resolver.awaitDecision(older, yieldMsMax, signal));
+    this.hasYieldedInVain = isAborted === true && result?.kind === "conflict";
     if (result?.kind !== "keyExists") return result;
     // Report the existing key only if the snapshot is still valid.
     const options = { to: hlc.now(), holds: undefined, own: this.#transaction.id, label, signal };

@@ -219,18 +219,20 @@ export class IntentResolver {
     }
   }
 
-  /** Waits a limited time for the transaction to finish, whether or not it does. */
+  /** Waits a limited time for the transaction to finish. True if it is known to be aborted then. */
   async awaitDecision(
     transaction: TransactionMeta,
     waitMs: number,
     signal: AbortSignal | undefined,
-  ): Promise<void> {
+  ): Promise<boolean> {
     try {
       const options = { signal, searchMs: waitMs };
-      await this.#push(hex(transaction.id), transaction, { waitMs }, options);
+      const state = await this.#push(hex(transaction.id), transaction, { waitMs }, options);
+      return state.kind === "aborted";
     } catch (error) {
       signal?.throwIfAborted();
       if (!isSqlError(error)) throw error;
+      return false;
     }
   }
 

@@ -1,4 +1,5 @@
 import { compareBytes, equalBytes } from "#base/bytes.ts";
+import type { LockStrength } from "#range/lock-owner.ts";
 import type { LockedKeys, LockOptions } from "./lock-options.ts";
 import { firstOf } from "./over-ranges.ts";
 import { WouldWait, type LockAttempt, type TransactionLocks } from "./transaction-locks.ts";
@@ -35,4 +36,37 @@ export async function lockAllAtOnce(
 
 export function areInKeyOrder(keys: readonly Uint8Array[]): boolean {
   return keys.every((key, at) => at === 0 || compareBytes(keys[at - 1] ?? key, key) <= 0);
+}
+
+/**
+ * Locks the keys at which a commit is blocked. Each attempt may find others, so it keeps to key order by giving back what it has
+ * before it waits for an earlier key.
+ */
+export class CommitLocks {
+  readonly #locks: TransactionLocks;
+  readonly #mark: number;
+  /** In key order. */
+  #held: readonly Uint8Array[] = [];
+  #removes = false;
+
+  constructor(locks: TransactionLocks) {
+    this.#locks = locks;
+    this.#mark = locks.savepoint();
+  }
+
+  /** The keys must be in order. With `keyShare`, it is that of their table. */
+  lock(keys: readonly Uint8Array[], strength: LockStrength): Promise<void> {
+    const options = { strength, conflict: "wait", timeoutMs: 0 } as const;
+    if (strength === "keyShare") return this.#locks.acquire(keys, options);
+    this.#removes ||= strength === "update";
+    const all = [...this.#held, ...keys];
+    const areBehind = areInKeyOrder(all);
+    this.#held = areBehind ? all : all.sort(compareBytes);
+    if (areBehind) return this.#locks.acquire(keys, options);
+    this.#locks.rollbackTo(this.#mark);
+    return this.#locks.acquire(this.#held, {
+      ...options,
+      strength: this.#removes ? "update" : strength,
+    });
+  }
 }

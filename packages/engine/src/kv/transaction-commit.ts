@@ -6,9 +6,11 @@ import type { CommitDependencies } from "./commit-dependencies.ts";
 import { commitBytesMax, tooLarge } from "./commit-errors.ts";
 import type { CommitBasis, CommitPlan, CommitResult, TransactionNode } from "./commit-plan.ts";
 import { commitDependent, commitTransaction } from "./commit.ts";
+import { CommitLocks } from "./ordered-locks.ts";
 import { firstOf } from "./over-ranges.ts";
 import { commitStreamed } from "./spill/streamed-commit.ts";
 import type { WriteStack } from "./spill/write-stack.ts";
+import type { TransactionLocks } from "./transaction-locks.ts";
 import type { WriteAhead, WriteAheadOptions } from "./write-ahead.ts";
 import { writeOverheadBytes } from "./write-buffer.ts";
 
@@ -22,7 +24,8 @@ export interface CommitParts {
   readonly ahead: WriteAhead | undefined;
   readonly dependencies: CommitDependencies | undefined;
   readonly fence: CommitPlan["fence"];
-  readonly lock: CommitPlan["lock"];
+  /** Most commits need none. */
+  readonly locks: () => TransactionLocks;
 }
 
 /** Makes the plan of one transaction's commit, and chooses its way by the size of the writes and by what they rest on. */
@@ -30,6 +33,9 @@ export class TransactionCommit {
   readonly #parts: CommitParts;
   /** Those that went in one plan. Their ranges release the transaction's locks by themselves. */
   planned: readonly CommitWrite[] = [];
+  #locks: CommitLocks | undefined;
+  readonly #lock: CommitPlan["lock"] = (keys, strength) =>
+    (this.#locks ??= new CommitLocks(this.#parts.locks())).lock(keys, strength);
 
   constructor(parts: CommitParts) {
     this.#parts = parts;
@@ -56,7 +62,7 @@ export class TransactionCommit {
   }
 
   async #commitLarge(): Promise<CommitResult> {
-    const { node, options, writer, seen, buffer: writes, ahead, lock } = this.#parts;
+    const { node, options, writer, seen, buffer: writes, ahead } = this.#parts;
     if (ahead !== undefined || !(writes.hasLayers || node.knobs.bulkIngestEnabled)) {
       node.tooLarge();
       ahead?.abandon();
@@ -76,7 +82,7 @@ export class TransactionCommit {
         await seen.locks?.prepareExpectations(() => false);
         return this.#plan(last, () => commitBasis(seen, firstKey, () => false));
       },
-      lock,
+      lock: this.#lock,
     });
   }
 
@@ -96,7 +102,7 @@ export class TransactionCommit {
   }
 
   #plan(writes: readonly CommitWrite[], basis: () => CommitBasis): CommitPlan {
-    const { node, writer, seen, fence, lock } = this.#parts;
+    const { node, writer, seen, fence } = this.#parts;
     const { id, firstTimestamp, label, signal, trace } = writer;
     const { readTimestamp, readSpans, expected, guard } = basis();
     const explicit = seen.locks?.explicit;
@@ -122,7 +128,7 @@ export class TransactionCommit {
       label,
       signal,
       trace,
-      lock,
+      lock: this.#lock,
     };
   }
 }

@@ -499,8 +499,7 @@ export class Transaction implements KvTransaction {
       ahead: this.#ahead,
       dependencies: this.#unsettled,
       fence,
-      lock: (keys, strength) =>
-        this.#lockTable().acquire(keys, { strength, conflict: "wait", timeoutMs: 0 }),
+      locks: () => this.#lockTable(),
     });
   }
 

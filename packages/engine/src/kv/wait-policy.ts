@@ -41,3 +41,9 @@ export const pushWaitMs = 500;
 
 /** How long a younger writer lets the older one finish before it retries. */
 export const yieldMsMax = 1_000;
+
+/**
+ * How often a commit begins again after it has given way to an attempt that was aborted. The older one may be at a lock of the younger,
+ * with the entries of the same row laid already, and then there is no conflict.
+ */
+export const vainYieldsMax = 4;

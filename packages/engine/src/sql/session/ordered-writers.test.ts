@@ -1,0 +1,47 @@
+import { expect, test } from "vitest";
+import { indexSpan } from "#base/keys.ts";
+import { calmLink } from "#runtime/sim/sim-network.ts";
+import { SimRandom } from "#runtime/sim/sim-random.ts";
+import { openSplitTable, splitTableId } from "#testing/split-table.ts";
+
+const rowCount = 60;
+const begin = "BEGIN ISOLATION LEVEL READ COMMITTED";
+
+/** PostgreSQL gives such writers no error. Statements outside a block lock nothing before their commit, and the others do. */
+test.for([1, 2, 3])(
+  "writers that go by key order, in and outside blocks, get neither 40P01 nor 40001 (seed %i)",
+  async (seed) => {
+    const statements = [
+      "CREATE TABLE t (id int PRIMARY KEY, n int)",
+      "CREATE INDEX ON t (n)",
+      `INSERT INTO t SELECT g, 0 FROM generate_series(1, ${rowCount}) g`,
+    ];
+    const { cluster, time, run, read, keepWriting, checkIndexes } = await openSplitTable({
+      seed,
+      statements,
+    });
+    const random = new SimRandom(seed);
+    const { replicaOperations, splits } = cluster.node(1).running.cluster;
+    await cluster.setKnob("placement_frozen", "true");
+    for (const [at, { key }] of (await read(indexSpan(splitTableId, 1))).entries()) {
+      if (at % 8 !== 7) continue;
+      const split = await time.run(splits.splitAt(key));
+      if (split.kind !== "done") expect.fail(split.reason);
+      await time.runFor(300);
+      await time.run(replicaOperations.transferLease(split.value.right.rangeId, 1 + (at % 3)));
+    }
+    cluster.network.setFaults({ ...calmLink, delayMsMax: 3 });
+
+    let updatedCount = 0;
+    const writers = keepWriting([1, 2, 3, 1, 2, 3], 25, (_, session) => {
+      const ids = new Set(Array.from({ length: 7 }, () => 1 + random.integer(rowCount)));
+      const update = `UPDATE t SET n = n + 1 WHERE id IN (${[...ids].join(", ")})`;
+      updatedCount += ids.size;
+      return session < 3 ? update : `${begin}; ${update}; COMMIT`;
+    });
+    await time.runFor(8_000);
+    expect(await writers.stop()).toEqual([]);
+    expect(await run("SELECT sum(n) FROM t")).toContain(`\n${updatedCount}\n`);
+    await checkIndexes();
+  },
+);
