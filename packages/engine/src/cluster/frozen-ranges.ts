@@ -20,8 +20,8 @@ type Fate = "merged" | "notMerged" | "open";
 const settleMethod = "merge.settle";
 const fates: readonly Fate[] = ["merged", "notMerged", "open"];
 const periodMs = 500;
-/** Longer than a merge holds a range frozen when all goes well. */
-const graceMs = 3_000;
+/** Most merges are over by then. To ask about one that is still under way does it no harm, and clients wait for one that is not. */
+const graceMs = 200;
 
 /**
  * Sees to it that no range stays frozen: when a merge does not come to its end, the frozen range's

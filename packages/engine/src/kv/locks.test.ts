@@ -259,6 +259,22 @@ describe("a locked key", () => {
     }
   });
 
+  test("is not held by a commit that waits for an earlier key", async () => {
+    const cluster = await threeRanges(39);
+    const { time } = cluster;
+    const [early, late] = [cluster.kv(2).begin(readCommitted), cluster.kv(3).begin(readCommitted)];
+    await time.run(lock(late, "c"));
+    const committing = put(cluster.kv(1), { a: "1", c: "1" });
+    await time.runFor(50);
+    await time.run(lock(early, "a"));
+    // The commit gets the later key, and then meets the lock of the earlier one.
+    late.rollback();
+    await time.runFor(50);
+    expect(await isDoneWithin(cluster, lock(early, "c"), 100)).toBe(true);
+    early.rollback();
+    await time.run(committing);
+  });
+
   test("stays locked when its range becomes part of another node's", async () => {
     const cluster = await threeRanges(38);
     const { time } = cluster;
@@ -289,6 +305,20 @@ describe("a locked key", () => {
     expect(await isDoneWithin(cluster, waiting, 1_000)).toBe(false);
     holder.rollback();
     expect((await time.run(waiting)).values).toEqual(["1"]);
+  });
+
+  test("can be had within a second or so when a merge is given up because the other lease has moved", async () => {
+    const cluster = await threeRanges(40);
+    const { time } = cluster;
+    const holder = cluster.leaseholder(1) ?? 0;
+    const { stores, cluster: parts } = cluster.node(holder).running;
+    void parts.merges.merge(1);
+    const frozen = () => stores.replicas.find(({ freeze }) => freeze !== undefined);
+    expect(await time.runUntil(() => frozen() !== undefined, 1_000)).toBe(true);
+    const start = frozen()?.descriptor?.span.start ?? expect.fail("no range is frozen");
+    expect(stores.replica(1)?.transferLease((holder % 3) + 1)).toBe(true);
+    const locking = cluster.kv(holder).begin(readCommitted).lock([start], forUpdate);
+    expect(await isDoneWithin(cluster, locking, 1_500)).toBe(true);
   });
 
   test("is free soon after its holder's node or client is gone", async () => {
