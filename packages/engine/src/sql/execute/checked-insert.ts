@@ -164,7 +164,9 @@ export class CheckedInsert {
     if (this.#update !== undefined) {
       const only = keys.length === 1 && this.#isSingle ? keys[0] : undefined;
       if (only !== undefined) return view.loadToChange(only, table, this.#update.takesPending);
-      return rows.length === 1 ? view.load(keys, table) : this.#loadToUpdate(rows, keys, view, run);
+      return andThen(this.#withRowsInTheWay(keys, rows, run), (all) =>
+        rows.length === 1 ? view.load(all, table) : this.#loadToUpdate(rows, all, view, run),
+      );
     }
     // Each of these keys is written, and so checked. Very many reads would count as those of all keys between them.
     if (onConflict === undefined && place.number >= lockedRowsMax) return view.look(keys, true);
@@ -172,6 +174,30 @@ export class CheckedInsert {
     if (!run.locksWrites || onConflict === undefined) return view.load(keys, table);
     // DO NOTHING lets rows be that are there: only keys that are free are locked.
     return andThen(view.look(keys), () => view.load(keys, table));
+  }
+
+  /**
+   * The keys with those of the rows that entries among them are likely to name, so that one request locks the rows before the entries.
+   * Whoever holds a row may go on to remove its entry, and must not have to wait for those who wait for the row.
+   */
+  #withRowsInTheWay(
+    keys: readonly NamedKey[],
+    rows: readonly EncodedRow[],
+    run: StatementRun,
+  ): Eventual<readonly NamedKey[]> {
+    if (!run.locksWrites) return keys;
+    const entries = rows
+      .flatMap((row) => row.entries)
+      .filter(({ isUnique, codec }) => isUnique && this.#isArbiter(codec.index.id));
+    if (entries.length === 0) return keys;
+    const reading = run.getMany(
+      entries.map(({ key }) => key),
+      { isTentative: true },
+    );
+    return andThen(reading, (values) => [
+      ...entries.flatMap((entry, at) => (values[at] ? [this.#rowKeyOf(entry, values[at])] : [])),
+      ...keys,
+    ]);
   }
 
   /** Loads what the updates of several rows will ask for, in three requests at most. */

@@ -45,3 +45,26 @@ test.for([1, 2, 3])(
     await checkIndexes();
   },
 );
+
+test.for([
+  ["DELETE FROM t WHERE id = 1", "3|a|1"],
+  ["UPDATE t SET name = 'c' WHERE id = 1", "3|a|1"],
+  ["UPDATE t SET n = 5 WHERE id = 1", "1|a|6"],
+] as const)(
+  "an upsert by a unique column that waits for a row lets its holder go on with %s",
+  async ([change, row]) => {
+    const statements = [
+      "CREATE TABLE t (id int PRIMARY KEY, name text UNIQUE, n int)",
+      "INSERT INTO t VALUES (1, 'a', 0), (2, 'b', 0)",
+    ];
+    const { time, run, connect } = await openSplitTable({ seed: 1, statements });
+    const [holder, waiter] = [await connect(2), await connect(3)];
+    await time.run(holder(`${begin}; SELECT FROM t WHERE id = 1 FOR UPDATE`));
+    const upsert = "INSERT INTO t VALUES (3, 'a', 1) ON CONFLICT (name) DO UPDATE SET n = t.n + 1";
+    const waiting = waiter(`${begin}; ${upsert}; COMMIT`);
+    await time.runFor(200);
+    expect(await time.run(holder(`${change}; COMMIT`))).toMatch(/COMMIT$/);
+    expect(await time.run(waiting)).toMatch(/INSERT 0 1\nCOMMIT$/);
+    expect(await run("SELECT concat_ws('|', id, name, n) FROM t WHERE name = 'a'")).toContain(row);
+  },
+);
