@@ -21,7 +21,7 @@ import { RecordRemoval } from "./record-removal.ts";
 import type { ExecuteOptions, Router } from "./router.ts";
 import { decideWait, pushWaitMs, type Waiter } from "./wait-policy.ts";
 
-/** `cleared`: the intents are out of the way, so ask again. `giveUp`: an older transaction goes first. */
+/** `cleared`: the intents are out of the way, or may be, so ask again. `giveUp`: an older transaction goes first. */
 export type WayMade =
   | { readonly kind: "cleared" }
   | {
@@ -216,6 +216,9 @@ export class IntentResolver {
         onIgnored?.(transaction);
         return { kind: "cleared" };
       }
+      // A new leaseholder takes a transaction whose record has been removed for pending, until it expires. Its intents are gone by
+      // then, so the request looks for them again. A commit may do that only so often.
+      if (waitMs > 0 && (waiter.kind === "reader" || !isSlow)) return { kind: "cleared" };
     }
   }
 
