@@ -21,6 +21,13 @@ export interface LockOptions {
   readonly mayStay?: boolean;
   /** With `wait`: others may lock the keys in the order in which they are given, and not in key order. */
   readonly isOrdered?: boolean;
+  /** The answer is to have a `mark`, if it can. If it is stale or fails, the locks do not stay. */
+  readonly wantsMark?: boolean | undefined;
+  /**
+   * With `wait`: the mark of the last request, whose keys the holder of these may want next. If they are not free in a moment, it
+   * gives back both, waits for the one in its way without keeping it, and answers with `hasGivenWay`.
+   */
+  readonly givesBack?: number | undefined;
   /** The keys do not count as read. */
   readonly isUnread?: boolean;
   /**
@@ -78,6 +85,10 @@ export interface LockedKeys {
    * not make it stale again unless its lock is lost.
    */
   readonly isStale: boolean;
+  /** For `givesBack`. */
+  readonly mark?: number;
+  /** It has no values then. Both requests are to be made again. */
+  readonly hasGivenWay?: boolean;
 }
 
 export interface NewestValue {

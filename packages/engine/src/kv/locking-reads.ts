@@ -6,7 +6,7 @@ import type { Isolation } from "./api.ts";
 import type { CommitDependencies } from "./commit-dependencies.ts";
 import type { TransactionNode } from "./commit-plan.ts";
 import type { LockedKeys, LockOptions, LookOptions } from "./lock-options.ts";
-import { areInKeyOrder, lockAllAtOnce } from "./ordered-locks.ts";
+import { areInKeyOrder, lockAllAtOnce, lockOrGiveWay, lockWithMark } from "./ordered-locks.ts";
 import { byTime, lockSideBySide, runsWorthLocking, type LockedRun } from "./side-by-side-locks.ts";
 import type { WriteStack } from "./spill/write-stack.ts";
 import {
@@ -50,10 +50,16 @@ export class LockingReads {
 
   lock(keys: readonly Uint8Array[], options: LockOptions): Promise<LockedKeys> {
     if (options.isPassing === true) return this.#lockInPassing(keys, options);
+    const { locks } = this.#parts;
+    if (options.wantsMark === true) return lockWithMark(locks, () => this.#lock(keys, options));
+    if (options.givesBack !== undefined)
+      return lockOrGiveWay(locks, keys, options.givesBack, options, (each) =>
+        this.#lock(keys, each),
+      );
     if (options.isOrdered !== true || options.conflict !== "wait" || areInKeyOrder(keys)) {
       return this.#lock(keys, options);
     }
-    return lockAllAtOnce(this.#parts.locks, keys, options, (each) => this.#lock(keys, each));
+    return lockAllAtOnce(locks, keys, options, (each) => this.#lock(keys, each));
   }
 
   findHeld(keys: readonly Uint8Array[], options: LookOptions): Promise<ReadonlySet<number>> {

@@ -6,6 +6,8 @@ import { WouldWait, type LockAttempt, type TransactionLocks } from "./transactio
 
 /** Among very many competitors, the keys may never be free all at once. */
 const attemptsMax = 16;
+/** Longer than most commits keep their locks. Whoever wants the other keys waits as long. */
+const givingWayMs = 50;
 
 /**
  * Locks keys whose caller has an order of its own, by which it avoids deadlocks. Others go by key order. To suit both, it
@@ -25,13 +27,52 @@ export async function lockAllAtOnce(
     } catch (error) {
       if (!(error instanceof WouldWait)) throw error;
       locks.rollbackTo(mark);
-      // Otherwise it is the key of the table, for which any of its rows waits.
-      const awaited = keys.find((key) => equalBytes(key, error.key)) ?? firstOf(keys);
-      await locks.acquire([awaited], options);
+      await locks.acquire([awaitedKey(keys, error)], options);
     }
   }
   locks.rollbackTo(mark);
   return lock(options);
+}
+
+/** See `LockOptions.wantsMark`. */
+export async function lockWithMark(
+  locks: TransactionLocks,
+  lock: () => Promise<LockedKeys>,
+): Promise<LockedKeys> {
+  const mark = locks.savepoint();
+  let locked: LockedKeys | undefined;
+  try {
+    locked = await lock();
+    return { mark, ...locked };
+  } finally {
+    // The next run of the statement could not give them back.
+    if (locked?.isStale !== false) locks.rollbackTo(mark);
+  }
+}
+
+/** See `LockOptions.givesBack`. */
+export async function lockOrGiveWay(
+  locks: TransactionLocks,
+  keys: readonly Uint8Array[],
+  mark: number,
+  options: LockOptions,
+  lock: (options: LockAttempt) => Promise<LockedKeys>,
+): Promise<LockedKeys> {
+  if (options.timeoutMs > 0 && options.timeoutMs <= givingWayMs) return lock(options);
+  try {
+    return await lock({ isTentative: true, tentativeMs: givingWayMs, ...options });
+  } catch (error) {
+    if (!(error instanceof WouldWait)) throw error;
+    locks.rollbackTo(mark);
+    await locks.acquire([awaitedKey(keys, error)], options);
+    locks.rollbackTo(mark);
+    return { values: [], skipped: new Set(), isStale: false, hasGivenWay: true };
+  }
+}
+
+/** What was met may also be the key of the table, for which any of its rows waits. */
+function awaitedKey(keys: readonly Uint8Array[], met: WouldWait): Uint8Array {
+  return keys.find((key) => equalBytes(key, met.key)) ?? firstOf(keys);
 }
 
 export function areInKeyOrder(keys: readonly Uint8Array[]): boolean {

@@ -66,7 +66,7 @@ export async function lockSideBySide(
   knownAt: Timestamp | undefined,
 ): Promise<readonly LockedRun[] | undefined> {
   const mark = locks.savepoint();
-  const attempt = { ...options, isTentative: true, takesPending: false };
+  const attempt = { ...options, isTentative: true, tentativeMs: 0, takesPending: false };
   const outcomes = await Promise.allSettled(
     runs.map(async ({ from, keys }) => {
       const part = await locks.lockSome(keys, attempt, knownAt);

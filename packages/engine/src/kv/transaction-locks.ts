@@ -38,6 +38,8 @@ const fewRangesMax = 8;
 export interface LockAttempt extends LockOptions {
   /** With `wait`: `WouldWait` instead of a wait for a lock. Keys before that one stay locked. */
   readonly isTentative?: boolean;
+  /** It waits so long before that, unseen by the search for deadlocks. */
+  readonly tentativeMs?: number;
 }
 
 export class WouldWait extends Error {
@@ -166,7 +168,7 @@ export class TransactionLocks {
     const { router } = this.#node;
     const { signal } = this.#options;
     const searchTime = this.#searchTime;
-    const { strength, conflict } = options;
+    const { strength, conflict, isTentative = false, tentativeMs = 0 } = options;
     const { owner } = this.#transaction;
     const [first] = keys;
     assert(first !== undefined, "no keys to lock");
@@ -190,7 +192,7 @@ export class TransactionLocks {
           strength,
           savepoints: this.#savepoints,
           conflict,
-          waitMs: conflict === "wait" && options.isTentative !== true ? patience.nextWaitMs() : 0,
+          waitMs: conflict !== "wait" ? 0 : isTentative ? tentativeMs : patience.nextWaitMs(),
           ended,
           mayShorten: wanted.length > 1,
           takesPending: keys.length === 1 && options.takesPending,
@@ -209,7 +211,7 @@ export class TransactionLocks {
             if (answer.values.length < wanted.length) await this.#node.runtime.clock.yield();
             return partOf(location, all, wanted, answer);
           case "blocked":
-            if (options.isTentative === true || isAtTable(answer, request))
+            if (isTentative || isAtTable(answer, request))
               throw new WouldWait(keyAt(answer.keys, 0));
             ended = await this.#look(answer, options, patience);
             break;

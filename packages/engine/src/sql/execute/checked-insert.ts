@@ -164,9 +164,8 @@ export class CheckedInsert {
     if (this.#update !== undefined) {
       const only = keys.length === 1 && this.#isSingle ? keys[0] : undefined;
       if (only !== undefined) return view.loadToChange(only, table, this.#update.takesPending);
-      return andThen(this.#withRowsInTheWay(keys, rows, run), (all) =>
-        rows.length === 1 ? view.load(all, table) : this.#loadToUpdate(rows, all, view, run),
-      );
+      if (rows.length > 1) return this.#loadToUpdate(rows, keys, view, run);
+      return run.locksWrites ? this.#loadWithRows(rows, keys, view) : view.look(keys);
     }
     // Each of these keys is written, and so checked. Very many reads would count as those of all keys between them.
     if (onConflict === undefined && place.number >= lockedRowsMax) return view.look(keys, true);
@@ -176,28 +175,15 @@ export class CheckedInsert {
     return andThen(view.look(keys), () => view.load(keys, table));
   }
 
-  /**
-   * The keys with those of the rows that entries among them are likely to name, so that one request locks the rows before the entries.
-   * Whoever holds a row may go on to remove its entry, and must not have to wait for those who wait for the row.
-   */
-  #withRowsInTheWay(
-    keys: readonly NamedKey[],
+  #loadWithRows(
     rows: readonly EncodedRow[],
-    run: StatementRun,
-  ): Eventual<readonly NamedKey[]> {
-    if (!run.locksWrites) return keys;
-    const entries = rows
-      .flatMap((row) => row.entries)
-      .filter(({ isUnique, codec }) => isUnique && this.#isArbiter(codec.index.id));
-    if (entries.length === 0) return keys;
-    const reading = run.getMany(
-      entries.map(({ key }) => key),
-      { isTentative: true },
-    );
-    return andThen(reading, (values) => [
-      ...entries.flatMap((entry, at) => (values[at] ? [this.#rowKeyOf(entry, values[at])] : [])),
-      ...keys,
-    ]);
+    keys: readonly NamedKey[],
+    view: KeyView,
+  ): Eventual<void> {
+    const { table } = this.#plan;
+    return table.secondaryIndexes.some(({ id, unique }) => unique && this.#isArbiter(id))
+      ? view.loadWithRows(keys, table, () => this.#keysNamedByEntries(rows, view))
+      : view.load(keys, table);
   }
 
   /** Loads what the updates of several rows will ask for, in three requests at most. */
@@ -209,9 +195,9 @@ export class CheckedInsert {
   ): Promise<void> {
     const { table } = this.#plan;
     const assigned = this.#update?.uniqueIndexes ?? [];
-    await (assigned.length > 0 ? view.loadAhead(keys, table) : view.load(keys, table));
-    await view.load(this.#keysNamedByEntries(rows, view), table);
+    await this.#loadWithRows(rows, keys, view);
     if (assigned.length === 0) return;
+    view.keepFree(keys);
     const givenUp = new Map<string, NamedKey>();
     for (const row of rows) {
       for (const entry of await this.#entriesToGiveUp(row, assigned, view, run)) {

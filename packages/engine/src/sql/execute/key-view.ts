@@ -1,14 +1,18 @@
 import { andThen, type Eventual } from "#base/and-then.ts";
 import type { TableDescriptor } from "#catalog/descriptor.ts";
 import type { ReadOptions } from "#kv/api.ts";
+import type { LockedKeys } from "#kv/lock-options.ts";
 import { someValue } from "#kv/value-allowance.ts";
-import type { StatementRun } from "./statement-run.ts";
+import type { LockRequest, StatementRun } from "./statement-run.ts";
 import type { NamedKey } from "./statement-writes.ts";
 
 type Values = readonly (Uint8Array | undefined)[];
 
 export type KeyLockStrength = "update" | "noKeyUpdate";
 
+/** Among many who want the same rows, it waits with the entries in the end. */
+const givingWayMax = 16;
+const nothing = (): void => undefined;
 const checked: ReadOptions = { mayWithhold: true };
 const unchecked: ReadOptions = { mayWithhold: true, isUnchecked: true };
 
@@ -20,7 +24,7 @@ export class KeyView {
   readonly #run: StatementRun;
   readonly #strength: KeyLockStrength;
   #read: Map<string, Uint8Array> | undefined;
-  /** Keys that `loadAhead` found free. Other loads forget such keys, because most are never asked for again. */
+  /** Keys that `keepFree` found free. Other loads forget such keys, because most are never asked for again. */
   #free: Set<string> | undefined;
   /** Keys whose values came without their bytes, in the order of their loading. */
   #withheld: NamedKey[] | undefined;
@@ -38,21 +42,38 @@ export class KeyView {
    * them, if the statement does that, so that another transaction's row is waited for.
    */
   load(keys: readonly NamedKey[], table: TableDescriptor): Eventual<void> {
-    return this.#run.locksWrites ? this.#lock(keys, table, false) : this.look(keys);
+    return this.#run.locksWrites ? andThen(this.#lock(keys, table, {}), nothing) : this.look(keys);
   }
 
-  /** Like `load`, for keys that may be loaded again one by one. That takes no request then, even for those that are free. */
-  loadAhead(keys: readonly NamedKey[], table: TableDescriptor): Eventual<void> {
-    return andThen(this.load(keys, table), () => {
-      for (const key of keys) if (!this.has(key)) (this.#free ??= new Set()).add(key.name);
-    });
+  /** For keys that were loaded, and may be loaded again one by one. That takes no request then, even for those that are free. */
+  keepFree(keys: readonly NamedKey[]): void {
+    for (const key of keys) if (!this.has(key)) (this.#free ??= new Set()).add(key.name);
+  }
+
+  /**
+   * Loads unique keys, and then the rows that `rowsOf` finds by them. Whoever holds such a row may go on to remove its entry, so
+   * it does not wait long for a row while it has the entries locked.
+   */
+  async loadWithRows(
+    keys: readonly NamedKey[],
+    table: TableDescriptor,
+    rowsOf: () => readonly NamedKey[],
+  ): Promise<void> {
+    if (!this.#run.locksWrites) return andThen(this.look(keys), () => this.look(rowsOf()));
+    for (let attempt = 1; ; attempt++) {
+      const wantsMark = attempt <= givingWayMax;
+      const entries = await this.#lock(keys, table, { wantsMark });
+      const rows = await this.#lock(rowsOf(), table, { givesBack: entries?.mark });
+      if (rows?.hasGivenWay !== true) return;
+      this.#read = this.#withheld = undefined;
+    }
   }
 
   /** Like `load`, for the only key of a row that is changed if it is there. Where others have locked that, it queues behind them. */
   loadToChange(key: NamedKey, table: TableDescriptor, takesPending: boolean): Eventual<void> {
     const run = this.#run;
     if (!run.locksWrites && !run.transaction.isContended(key.key)) return this.look([key]);
-    return this.#lock([key], table, takesPending);
+    return andThen(this.#lock([key], table, { takesPending }), nothing);
   }
 
   /** Like `load`, without locks. `isUnchecked`: as in ReadOptions. */
@@ -84,18 +105,31 @@ export class KeyView {
     return pending === null ? this.#read?.get(key.name) : pending;
   }
 
-  #lock(keys: readonly NamedKey[], table: TableDescriptor, takesPending: boolean): Eventual<void> {
+  /** Undefined: it had all of them. */
+  #lock(
+    keys: readonly NamedKey[],
+    table: TableDescriptor,
+    {
+      takesPending = false,
+      wantsMark,
+      givesBack,
+    }: Pick<LockRequest, "takesPending" | "wantsMark" | "givesBack">,
+  ): Eventual<LockedKeys | undefined> {
     const request = {
       strength: this.#strength,
       conflict: "wait",
       table,
       takesPending,
+      wantsMark,
+      givesBack,
       mayWithhold: true,
       isImplicit: true,
     } as const;
-    return this.#load(keys, (wanted) =>
-      andThen(this.#run.lock(wanted, request), ({ values }) => values),
+    let answer: LockedKeys | undefined;
+    const loading = this.#load(keys, (wanted) =>
+      andThen(this.#run.lock(wanted, request), (locked) => (answer = locked).values),
     );
+    return andThen(loading, () => answer);
   }
 
   #load(

@@ -156,6 +156,8 @@ export interface LockRequest extends Pick<
   | "mustLast"
   | "isWithoutValues"
   | "mayWithhold"
+  | "wantsMark"
+  | "givesBack"
 > {
   readonly table: TableDescriptor;
   /** The keys are locked only because the statement writes them. */
@@ -510,6 +512,8 @@ export class StatementRun {
       mustLast: request.mustLast === true,
       isWithoutValues: request.isWithoutValues === true,
       mayWithhold: request.mayWithhold === true,
+      wantsMark: request.wantsMark,
+      givesBack: request.givesBack,
       isPassing,
       isUnderTableLock: isPassing && this.#lockedTables?.has(table.id) === true,
     };

@@ -68,3 +68,31 @@ test.for([
     expect(await run("SELECT concat_ws('|', id, name, n) FROM t WHERE name = 'a'")).toContain(row);
   },
 );
+
+test.for([1, 2])(
+  "upserts that are sorted by a unique column meet each other and DELETE without a deadlock (seed %i)",
+  async (seed) => {
+    const statements = [
+      "CREATE TABLE t (id serial PRIMARY KEY, name int UNIQUE, n int)",
+      "INSERT INTO t (name, n) SELECT 12 - g, 0 FROM generate_series(1, 12) g",
+    ];
+    const { cluster, time, keepWriting, checkIndexes } = await openSplitTable({ seed, statements });
+    const random = new SimRandom(seed);
+    cluster.network.setFaults({ ...calmLink, delayMsMax: 3 });
+    const upsert = (names: readonly number[]) =>
+      `INSERT INTO t (name, n) VALUES ${names.map((name) => `(${name}, 0)`).join(", ")}
+      ON CONFLICT (name) DO UPDATE SET n = t.n + 1`;
+    const writers = keepWriting([1, 2, 3, 1, 2, 3], 25, () => {
+      const names = [...new Set([1, 2, 3, 4].map(() => random.integer(12)))].sort((a, b) => a - b);
+      return random.pick([
+        upsert(names),
+        `${begin}; ${upsert(names)}; COMMIT`,
+        `${begin}; ${names.map((name) => upsert([name])).join("; ")}; COMMIT`,
+        `${begin}; DELETE FROM t WHERE name = ${random.integer(12)}; COMMIT`,
+      ]);
+    });
+    await time.runFor(6_000);
+    expect(await writers.stop()).toEqual([]);
+    await checkIndexes();
+  },
+);
