@@ -172,7 +172,6 @@ const dead = adminTopology({
     sampleNode(7, { membership: "removed" }),
   ],
 });
-const busy: Partial<SnapshotParts> = { topology: dead, merges: [adminMerge()] };
 const lost = adminTopology({
   ranges: [
     sampleRange(1, ["", "m"]),
