@@ -37,7 +37,7 @@ import { schemaJobsOf } from "./schema-jobs/run-as-job.ts";
 import { requireVersionFor } from "./schema-version-needs.ts";
 import type { SessionState } from "./session-state.ts";
 import { withStatistics } from "./statistics/with-statistics.ts";
-import { spreadBuckets } from "./spread-buckets.ts";
+import { spreadTable } from "./spread-table.ts";
 import { StagedIndexes } from "./staged-indexes.ts";
 import { allowUnlockedTables } from "./unlocked-tables.ts";
 
@@ -119,9 +119,10 @@ async function change(
     rewriteRowsMax: knobs.schemaChangeRowsMax,
     stage: stageOf(state),
     async spread(table) {
-      const problem = await spreadBuckets(state, table);
+      const problem = await spreadTable(table, state.engine.ranges, run);
       if (problem === undefined) return;
-      options.notice(`the buckets of "${table.name}" lie in one range for now: ${problem}`);
+      const parts = table.primaryIndex.hashBuckets === undefined ? "rows" : "buckets";
+      options.notice(`the ${parts} of "${table.name}" lie in one range for now: ${problem}`);
     },
     jobs: isAlone ? schemaJobsOf(state, statement, run) : undefined,
     notice: (message, condition = "successful_completion", detail) => {
