@@ -6,7 +6,7 @@ import {
   eventOfKnob,
   eventOfPlan,
   matchesSearch,
-  withLeaseMovesFolded,
+  withRoutineFolded,
   withoutRepeats,
 } from "./timeline.ts";
 
@@ -78,9 +78,18 @@ test("a run of lease moves is one row, so that the death before it stays in sigh
     death,
     move(1),
   ];
-  expect(withLeaseMovesFolded(latestFirst.map((change, id) => ({ id, change })))).toEqual([
+  expect(withRoutineFolded(latestFirst.map((change, id) => ({ id, change })))).toEqual([
     { id: 0, change: { kind: "leasesMoved", count: 42, to: [2, 3] } },
     { id: 3, change: death },
     { id: 4, change: move(1) },
   ]);
+});
+
+test("so is a run of merges, also among lease moves, up to where the count of ranges turns", () => {
+  const count = (from: number, to: number): Change => ({ kind: "rangeCountChanged", from, to });
+  const move: Change = { kind: "leasesMoved", count: 4, to: [2] };
+  const latestFirst = [count(7, 6), move, count(9, 7), move, count(5, 9), count(1, 5), count(2, 1)];
+  expect(withRoutineFolded(latestFirst.map((change) => ({ change })))).toEqual(
+    [count(9, 6), { ...move, count: 8 }, count(1, 9), count(2, 1)].map((change) => ({ change })),
+  );
 });

@@ -41,25 +41,47 @@ export function eventOfChange(id: number, atMs: number, change: Change): Timelin
 }
 
 /**
- * Tells each run of lease moves as one change, in the place of its first: balancing moves leases for a minute, and a row
- * for each would push its cause out of sight. Pure.
+ * Tells the lease moves, the splits and the merges between two other changes as one change each, in the place of the latest: balancing
+ * goes on for a minute, and a row for each step would push its cause out of sight. The latest come first. Pure.
  */
-export function withLeaseMovesFolded<Recorded extends { readonly change: Change }>(
+export function withRoutineFolded<Recorded extends { readonly change: Change }>(
   changes: readonly Recorded[],
 ): Recorded[] {
   const folded: Recorded[] = [];
+  const places = new Map<Routine, number>();
   for (const recorded of changes) {
-    const last = folded.at(-1);
-    const [run, moves] = [last && leaseMovesIn(last.change), leaseMovesIn(recorded.change)];
-    if (last === undefined || run === undefined || moves === undefined) {
-      folded.push(recorded);
+    const routine = routineOf(recorded.change);
+    const place = routine && places.get(routine);
+    const later = place === undefined ? undefined : folded[place];
+    if (place !== undefined && later !== undefined) {
+      folded[place] = { ...later, change: joined(later.change, recorded.change) };
       continue;
     }
-    const to = [...new Set([...run.to, ...moves.to])].sort((a, b) => a - b);
-    const change: Change = { kind: "leasesMoved", count: run.count + moves.count, to };
-    folded[folded.length - 1] = { ...last, change };
+    if (routine === undefined) places.clear();
+    else places.set(routine, folded.length);
+    // The count has turned.
+    if (routine === "splits") places.delete("merges");
+    if (routine === "merges") places.delete("splits");
+    folded.push(recorded);
   }
   return folded;
+}
+
+type Routine = "moves" | "splits" | "merges";
+
+function routineOf(change: Change): Routine | undefined {
+  if (change.kind === "rangeCountChanged") return change.to > change.from ? "splits" : "merges";
+  return leaseMovesIn(change) && "moves";
+}
+
+/** Of two changes of one routine. */
+function joined(later: Change, earlier: Change): Change {
+  if (later.kind === "rangeCountChanged" && earlier.kind === "rangeCountChanged")
+    return { ...later, from: earlier.from };
+  const moves = [later, earlier].flatMap((change) => leaseMovesIn(change) ?? []);
+  const count = moves.reduce((sum, each) => sum + each.count, 0);
+  const to = [...new Set(moves.flatMap((each) => each.to))].sort((a, b) => a - b);
+  return { kind: "leasesMoved", count, to };
 }
 
 function leaseMovesIn(change: Change): { count: number; to: readonly number[] } | undefined {

@@ -4,7 +4,7 @@ import {
   eventOfKnob,
   eventOfPlan,
   matchesSearch,
-  withLeaseMovesFolded,
+  withRoutineFolded,
   withoutRepeats,
   type Timeline,
   type TimelineEvent,
@@ -17,7 +17,7 @@ export interface TimelineQuery {
   readonly search: string;
   /** Only what somebody did. */
   readonly isByPeople: boolean;
-  /** A run of lease moves is one event. */
+  /** A run of lease moves, splits or merges is one event. */
   readonly isBrief: boolean;
   readonly limit: number;
 }
@@ -47,7 +47,7 @@ export function timelineReaderOf(sources: {
       // Each chunk begins where the last one ended.
       // oxlint-disable-next-line no-await-in-loop
       const chunk: readonly RecordedChange[] = await memory.listChanges(chunkRows, before);
-      const told = isBrief ? withLeaseMovesFolded(chunk) : chunk;
+      const told = isBrief ? withRoutineFolded(chunk) : chunk;
       found.push(
         ...told.map(({ id, atMs, change }) => eventOfChange(id, atMs, change)).filter(fits),
       );
