@@ -1,6 +1,7 @@
-import { expect, test } from "vitest";
+import { expect, test, vi } from "vitest";
 import { SimRandom } from "#runtime/sim/sim-random.ts";
 import { SimCluster } from "#testing/sim-cluster.ts";
+import { Router } from "./router.ts";
 
 const keyCount = 48;
 const keyOf = (at: number) => Uint8Array.of(2, 0x80, at);
@@ -37,6 +38,36 @@ test("while a transaction waits for a key, it holds those before it and none beh
   expect(await time.run(locking)).toMatchObject({ isStale: false });
   const after = await time.run(cluster.kv(3).begin().lock(keys, skipping));
   expect(after.skipped.size).toBe(keyCount);
+});
+
+test("a commit frees the locks of many ranges, those that it has not written to among them", async () => {
+  const cluster = await splitCluster(1);
+  const { time } = cluster;
+  const holder = cluster.kv(2).begin();
+  await time.run(holder.lock(keys, waiting));
+  for (const at of [1, 21, 41]) holder.put(keyOf(at), Uint8Array.of(1));
+  await time.run(holder.commit());
+  await time.runFor(200);
+  expect((await time.run(cluster.kv(3).begin().lock(keys, skipping))).skipped.size).toBe(0);
+});
+
+test("an error in one range ends the attempt, and a rollback frees what the others have granted", async () => {
+  const cluster = await splitCluster(1);
+  const { time } = cluster;
+  const { execute } = Router.prototype as { execute: Router["execute"] };
+  const spy = vi.spyOn(Router.prototype, "execute").mockImplementation(function (
+    this: Router,
+    ...args
+  ) {
+    const fails = args[1].kind === "lock" && args[0].at(-1) === 20;
+    return fails ? Promise.reject(new Error("a garbled answer")) : execute.apply(this, args);
+  });
+  const failing = cluster.kv(2).begin();
+  await expect(time.run(failing.lock(keys, waiting))).rejects.toThrow("a garbled answer");
+  spy.mockRestore();
+  failing.rollback();
+  await time.runFor(200);
+  expect((await time.run(cluster.kv(3).begin().lock(keys, skipping))).skipped.size).toBe(0);
 });
 
 test.for([1, 2, 3, 4])(
