@@ -34,7 +34,7 @@ export interface SchemaChangeOptions {
   readonly rewriteRowsMax: number;
   /** Absent: all that the change writes has to wait in memory for the commit. */
   readonly stage?: Stage | undefined;
-  /** Spreads a table that has no rows over the cluster, when its primary key is USING HASH or replaces one that was split. */
+  /** Spreads a table that has no rows over the cluster, when its primary key is USING HASH. */
   readonly spread: (table: TableDescriptor) => Promise<void>;
   /** Absent: the statement has to do everything itself, because it is not all of its transaction. */
   readonly jobs?: SchemaJobs | undefined;

@@ -37,7 +37,7 @@ import { schemaJobsOf } from "./schema-jobs/run-as-job.ts";
 import { requireVersionFor } from "./schema-version-needs.ts";
 import type { SessionState } from "./session-state.ts";
 import { withStatistics } from "./statistics/with-statistics.ts";
-import { spreadTable } from "./spread-table.ts";
+import { spreadBuckets } from "./spread-buckets.ts";
 import { StagedIndexes } from "./staged-indexes.ts";
 import { allowUnlockedTables } from "./unlocked-tables.ts";
 
@@ -119,10 +119,9 @@ async function change(
     rewriteRowsMax: knobs.schemaChangeRowsMax,
     stage: stageOf(state),
     async spread(table) {
-      const problem = await spreadTable(table, state.engine.ranges, run);
+      const problem = await spreadBuckets(state, table);
       if (problem === undefined) return;
-      const parts = table.primaryIndex.hashBuckets === undefined ? "rows" : "buckets";
-      options.notice(`the ${parts} of "${table.name}" lie in one range for now: ${problem}`);
+      options.notice(`the buckets of "${table.name}" lie in one range for now: ${problem}`);
     },
     jobs: isAlone ? schemaJobsOf(state, statement, run) : undefined,
     notice: (message, condition = "successful_completion", detail) => {
