@@ -1,5 +1,5 @@
 import { assert } from "#base/assert.ts";
-import { compareBytes, hex, keyAfter } from "#base/bytes.ts";
+import { compareBytes, equalBytes, hex, keyAfter } from "#base/bytes.ts";
 import type { NodeId } from "#base/ids.ts";
 import { tableSpan } from "#base/keys.ts";
 import type { LockOwner } from "#range/lock-owner.ts";
@@ -23,6 +23,10 @@ const blockersMax = 16;
 
 export interface WantedGrace
   extends Pick<LockRequest, "owner" | "strength" | "savepoints">, Pick<LockGrace, "failsAll"> {
+  /** Gives a savepoint that no lock of the transaction has. */
+  readonly newSavepoint: () => number;
+  /** Waits its turn for the first key of the table. Undefined: the grace ends at another lock instead. */
+  readonly queue: ((key: Uint8Array) => Promise<void>) | undefined;
   /** It ends after so long, without an error; 0: no limit of the caller's. */
   readonly timeoutMs: number;
   readonly signal: AbortSignal | undefined;
@@ -51,14 +55,17 @@ export async function tableLockKeys(
  * - A writer may wait for a row of another table, whose holder is kept out of this one. That holder is admitted, too.
  * - Whoever is admitted and still waits for this transaction wants one of its other locks, and is not waited for. So the grace is part of no
  *   deadlock.
- * - It ends at another lock of the table, unless that is left over from a transaction that has ended, as between two steps of a migration.
+ * - Another lock of the table is cleared if it is left over from a transaction that has ended, as between two steps of a migration. Otherwise
+ *   the grace ends there, or begins again behind it: a writer that has waited for that lock may hold a row on one node and want one on another.
  */
 export async function letWritersFinish(
   { router, lockWaits, runtime: { clock } }: TransactionNode,
   tableIds: readonly number[],
   wanted: WantedGrace,
 ): Promise<void> {
-  const untilMs = clock.monotonicMs() + Math.min(tableGraceMs, wanted.timeoutMs || Infinity);
+  const graceMs = Math.min(tableGraceMs, wanted.timeoutMs || Infinity);
+  let untilMs = clock.monotonicMs() + graceMs;
+  let { queue } = wanted;
   const admitted = new Map<string, TransactionId>();
   const admit = (owners: readonly LockOwner[]): void => {
     for (const owner of owners) admitted.set(nameOf(owner), owner.transactionId);
@@ -75,7 +82,13 @@ export async function letWritersFinish(
       ended.push(...(await lockWaits.endedAmong(await holdersOf(router, stoppedAt, wanted))));
       continue;
     }
-    if (awaited?.length === 0) return;
+    if (awaited?.length === 0) {
+      if (stoppedAt === undefined || queue === undefined || !equalBytes(stoppedAt, firstOf(keys)))
+        return;
+      await queue(stoppedAt);
+      [queue, untilMs] = [undefined, clock.monotonicMs() + graceMs];
+      continue;
+    }
     if (awaited !== undefined && round % roundsPerSearch === 0) {
       // A commit releases the locks of its own ranges, and a writer may have waited for the table in another.
       ended.push(...(await lockWaits.endedAmong(awaited)));
@@ -152,10 +165,9 @@ async function askRound(
 async function holdersOf(
   router: Router,
   key: Uint8Array,
-  { owner, strength, signal, ...wanted }: WantedGrace,
+  { owner, strength, signal, newSavepoint }: WantedGrace,
 ): Promise<readonly LockOwner[]> {
-  // No other lock of the transaction has this savepoint yet.
-  const savepoints = wanted.savepoints + 1;
+  const savepoints = newSavepoint();
   const lock = { owner, keys: [key], strength, savepoints, ended: [], waitMs: 0 };
   const answer = await router.execute(key, { kind: "lock", conflict: "wait", ...lock }, { signal });
   if (answer.kind === "blocked") return answer.blockers;

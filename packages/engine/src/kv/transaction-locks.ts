@@ -267,10 +267,19 @@ export class TransactionLocks {
       failsAll,
       timeoutMs,
       signal,
+      newSavepoint: () => this.savepoint(),
+      queue:
+        changedSpan === undefined ? (key) => this.#queueFor(key, strength, timeoutMs) : undefined,
       locking: ({ location, items }) => this.#note(location, items),
       waiting: (key, blockers) =>
         lockWaits.waiting(this.#transaction, { key, strength, blockers }, true),
     }).finally(() => (this.#transaction.wait = undefined));
+  }
+
+  /** Under a savepoint of its own, by which a grace knows that nothing was read under it. */
+  #queueFor(key: Uint8Array, strength: LockStrength, timeoutMs: number): Promise<void> {
+    this.savepoint();
+    return this.acquire([key], { strength, conflict: "wait", timeoutMs });
   }
 
   /** Locks all of the keys, which must be in order, and makes nothing of their values. */

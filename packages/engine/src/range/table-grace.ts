@@ -41,7 +41,8 @@ type TableWriter = Pick<Waiter, "owner" | "sinceMs">;
 
 /**
  * Locks tables without waiting, and admits the transactions that have locks in them: those go on until `LockTable.endGrace`, and all
- * others wait. Call it again until nobody is awaited. A lock that the owner had before admits only checks of foreign keys.
+ * others wait. Call it again until nobody is awaited. A lock that the owner had before admits only checks of foreign keys. One
+ * from a later savepoint than the request's does not count: the owner has only queued for it.
  */
 export function lockWithGrace(locks: GracedLocks, request: GraceRequest, nowMs: number): Grace {
   const by = tagName(request.owner.transactionId);
@@ -90,7 +91,9 @@ function takeKeys(
   const admissions: Admission[] = [];
   for (const key of keys) {
     const before = findHolder(locks.entries.get(keyString(key)), by);
-    const isNew = before === undefined || !isTableLock(strengthOf(before));
+    const isNew = !before?.grants.some(
+      (grant) => isTableLock(grant.strength) && grant.savepoints <= savepoints,
+    );
     const entry = locks.take({ key, owner, strength, savepoints });
     if (entry === undefined) return { admissions, stoppedAt: key };
     const [holder, ...others] = entry.holders;

@@ -346,3 +346,17 @@ test.for([1, 2, 3, 4])(
     await checkIndexes();
   },
 );
+
+test("LOCK TABLE behind another one lets a writer finish that has waited between them", async () => {
+  const { time, writer, migrator, newcomer: second, endsWithin } = await open();
+  await time.run(migrator("BEGIN; LOCK TABLE t"));
+  const writing = writer(`${begin}; UPDATE t SET n = 0 WHERE id = 9`);
+  await time.runFor(200);
+  const locking = second("BEGIN; LOCK TABLE t");
+  await time.runFor(200);
+  await time.run(migrator("COMMIT"));
+  expect(await time.run(writing)).toContain("UPDATE 1");
+  expect(await endsWithin(locking, 300)).toBe(false);
+  expect(await time.run(writer("UPDATE t SET n = 0 WHERE id = 1; COMMIT"))).toMatch(/COMMIT$/);
+  expect(await time.run(locking)).toMatch(/LOCK TABLE$/);
+});
