@@ -1,6 +1,8 @@
 import { expect, test } from "vitest";
 import { addMs, isBefore, type Timestamp } from "#base/hlc.ts";
 import { isSqlError } from "#base/errors.ts";
+import { encodeThresholdCommand } from "#range/command.ts";
+import { placeCommand } from "#range/propose.ts";
 import { SimCluster } from "#testing/sim-cluster.ts";
 import { encodeKey, readStoreHistory, workloadSpan } from "#testing/sim-store-history.ts";
 
@@ -76,6 +78,30 @@ test("what the last write replaced goes too, though a threshold moves before it 
   await world.write("d1", "last");
   await world.cluster.time.runFor(60_000);
   for (const node of [1, 2, 3]) expect(await world.versions(node)).toBe(1);
+});
+
+test("a merge collects the right half up to the left one's threshold, with or without a restart", async () => {
+  const world = new World();
+  const { cluster } = world;
+  await cluster.bootstrap(3);
+  const { splits, merges } = cluster.node(1).running.cluster;
+  await cluster.time.run(splits.splitAt(encodeKey("d2")));
+  await world.write("d3", "one");
+  const threshold = await world.write("d3", "two");
+  await cluster.time.runFor(5_000);
+  const left = cluster.node(cluster.leaseholder(1) ?? 0).running.stores.replica(1);
+  if (left === undefined) throw new Error("range 1 has no leaseholder");
+  placeCommand(left, (place) => encodeThresholdCommand(place, threshold));
+  await cluster.time.runFor(5_000);
+  expect(await world.versions(1)).toBe(2);
+
+  expect(await cluster.time.run(merges.merge(1))).toMatchObject({ kind: "done" });
+  await cluster.time.runFor(5_000);
+  cluster.crash(3);
+  await cluster.start(3);
+  await cluster.time.runFor(5_000);
+  const counts = [await world.versions(1), await world.versions(2), await world.versions(3)];
+  expect(counts).toEqual([1, 1, 1]);
 });
 
 test("what is protected stays until it is released, and its record dies with its owner", async () => {

@@ -56,7 +56,7 @@ export class GarbageSweeper {
       });
   }
 
-  /** Call it when the range has left this node. */
+  /** Call it when the range has left this node, or has taken in keys that were swept up to another threshold. */
   forget(rangeId: RangeId): void {
     this.#swept.delete(rangeId);
   }

@@ -256,6 +256,7 @@ export class NodeReplicas {
         this.#replicas.merge(left, right);
         // A count that is still running covers only the smaller span.
         this.#recount.add([left.rangeId]);
+        this.#sweeper.forget(left.rangeId);
       },
       handOverLocks: (span, to, rangeId) => {
         if (to !== options.nodeId) this.#handover.give(span, to, rangeId);
