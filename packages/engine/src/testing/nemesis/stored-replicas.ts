@@ -1,4 +1,5 @@
-import { createHash } from "node:crypto";
+import { createHash, hash } from "node:crypto";
+import { hex } from "#base/bytes.ts";
 import { PromMetrics } from "#runtime/real/prom-metrics.ts";
 import { FileDisk } from "#runtime/real/file-disk.ts";
 import { realRuntime } from "#runtime/real/real-runtime.ts";
@@ -8,6 +9,7 @@ import { LmdbStore } from "#storage/lmdb-store.ts";
 import { SealedStore } from "#storage/sealed-store.ts";
 import { readChunk } from "#storage/snapshot-chunk.ts";
 import { openSnapshot } from "#storage/snapshot.ts";
+import { DigestWalk } from "#storage/span-digest.ts";
 import { Store } from "#storage/store.ts";
 
 /** What one stopped node holds of one range. */
@@ -16,10 +18,13 @@ interface StoredReplica {
   readonly rangeId: number;
   readonly generation: number;
   readonly appliedIndex: number;
-  readonly rows: number;
-  /** Of every version of every key and every intent. */
+  /** Of the versions that can still be read, and of the intents. Each replica removes the other versions at its own pace. */
   readonly digest: string;
+  /** Each version and each intent, as its table, its key and a digest of its value. */
+  readonly rows: ReadonlySet<string>;
 }
+
+const shownRowsMax = 6;
 
 /**
  * Opens the data folders of nodes that have stopped and compares what they hold, version by version: of
@@ -42,11 +47,16 @@ export async function compareStoredReplicas(
     }
     compared++;
     if (other.digest === replica.digest && other.generation === replica.generation) continue;
-    const show = ({ nodeId, rows, generation }: StoredReplica) =>
-      `node ${nodeId} has ${rows} rows in generation ${generation}`;
-    differences.push(`${position}: ${show(other)}, ${show(replica)}, and they differ`);
+    differences.push(`${position}: ${beside(other, replica)}; ${beside(replica, other)}`);
   }
   return { compared, differences };
+}
+
+/** The folders are gone after a run, so this is all that is known of a difference. */
+function beside({ nodeId, rows, generation }: StoredReplica, other: StoredReplica): string {
+  const own = [...rows.difference(other.rows)];
+  const shown = own.length === 0 ? "" : ` (${own.slice(0, shownRowsMax).join(", ")})`;
+  return `node ${nodeId} has ${rows.size} rows in generation ${generation}, ${own.length} of them alone${shown}`;
 }
 
 async function readReplicas(nodeId: number, folder: string): Promise<readonly StoredReplica[]> {
@@ -59,18 +69,22 @@ async function readReplicas(nodeId: number, folder: string): Promise<readonly St
     const state = loadReplicaState(store, rangeId);
     if (state === undefined) continue;
     const snapshot = await openSnapshot(store, { rangeId, span: state.descriptor.span });
+    const rows = new Set<string>();
     const digest = createHash("sha256");
-    let rows = 0;
     for (let chunk = await snapshot.next(); chunk !== undefined; chunk = await snapshot.next()) {
       // Chunks may be cut at other places on other nodes; rows are the same.
       readChunk(chunk, (table, key, value) => {
-        rows++;
-        digest.update(`${table} ${key.length} ${value.length} `).update(key).update(value);
+        const row = `${table} ${hex(key)} ${hash("sha256", value, "base64url").slice(0, 12)}`;
+        rows.add(row);
+        if (table === "lock") digest.update(row);
       });
     }
     const { appliedIndex } = snapshot;
     snapshot.close();
-    const { generation } = state.descriptor;
+    const { generation, span } = state.descriptor;
+    const walk = new DigestWalk(store.stored, store.integrity, span, state.gcThreshold);
+    while (walk.next(10_000) !== undefined);
+    digest.update(`${walk.digest.versions} ${walk.digest.sum}`);
     replicas.push({
       nodeId,
       rangeId,
