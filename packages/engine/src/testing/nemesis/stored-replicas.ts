@@ -1,5 +1,6 @@
 import { createHash, hash } from "node:crypto";
 import { hex } from "#base/bytes.ts";
+import { isBefore, type Timestamp } from "#base/hlc.ts";
 import { PromMetrics } from "#runtime/real/prom-metrics.ts";
 import { FileDisk } from "#runtime/real/file-disk.ts";
 import { realRuntime } from "#runtime/real/real-runtime.ts";
@@ -7,10 +8,11 @@ import { SimLog } from "#runtime/sim/sim-log.ts";
 import { loadReplicaState } from "#range/replica-state.ts";
 import { LmdbStore } from "#storage/lmdb-store.ts";
 import { SealedStore } from "#storage/sealed-store.ts";
-import { readChunk } from "#storage/snapshot-chunk.ts";
+import { readChunk, type SnapshotTable } from "#storage/snapshot-chunk.ts";
 import { openSnapshot } from "#storage/snapshot.ts";
 import { DigestWalk } from "#storage/span-digest.ts";
 import { Store } from "#storage/store.ts";
+import { historyTimestamp, readTimestamp } from "#storage/version-codec.ts";
 
 /** What one stopped node holds of one range. */
 interface StoredReplica {
@@ -59,6 +61,19 @@ function beside({ nodeId, rows, generation }: StoredReplica, other: StoredReplic
   return `node ${nodeId} has ${rows.size} rows in generation ${generation}, ${own.length} of them alone${shown}`;
 }
 
+/** Whether the row cannot be garbage, so that all replicas have it byte for byte. */
+function isAbove(
+  threshold: Timestamp,
+  table: SnapshotTable,
+  key: Uint8Array,
+  value: Uint8Array,
+): boolean {
+  if (table === "lock") return true;
+  const timestamp =
+    table === "newest" ? readTimestamp(Buffer.from(value)) : historyTimestamp(Buffer.from(key));
+  return isBefore(threshold, timestamp);
+}
+
 async function readReplicas(nodeId: number, folder: string): Promise<readonly StoredReplica[]> {
   const runtime = realRuntime({ log: new SimLog(), metrics: new PromMetrics() });
   const disk = new FileDisk(folder);
@@ -76,7 +91,8 @@ async function readReplicas(nodeId: number, folder: string): Promise<readonly St
       readChunk(chunk, (table, key, value) => {
         const row = `${table} ${hex(key)} ${hash("sha256", value, "base64url").slice(0, 12)}`;
         rows.add(row);
-        if (table === "lock") digest.update(row);
+        // Of the others, the walk below takes those that reads at the threshold see.
+        if (isAbove(state.gcThreshold, table, key, value)) digest.update(row);
       });
     }
     const { appliedIndex } = snapshot;
