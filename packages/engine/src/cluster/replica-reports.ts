@@ -20,6 +20,8 @@ const sampleMs = 1_000;
 const replicasPerTurn = 1_000;
 
 interface Rates {
+  /** The last sample in which the replica was used. Its rates have been zero since. */
+  sample: number;
   reads: number;
   writes: number;
   readsPerSecond: number;
@@ -54,6 +56,7 @@ export class ReplicaReports {
     RangeId,
     { readonly report: ReplicaReport; readonly revision: number }
   >();
+  #sampleCount = 0;
   #run: number | undefined;
   #revision = 0;
   /** The last revision that took a replica away. An answer cannot say that, so who asks from before it gets all. */
@@ -69,8 +72,9 @@ export class ReplicaReports {
   }
 
   start(): void {
+    const used = this.#options.stores.use.watch();
     this.#stop = this.#options.clock.every(sampleMs, () => {
-      this.#sample();
+      this.#sample(used());
     });
   }
 
@@ -140,7 +144,8 @@ export class ReplicaReports {
     const { descriptor, raft, rangeId, replicaId } = replica;
     if (descriptor === undefined) return undefined;
     const { liveKeys, liveBytes } = stores.statistics(rangeId);
-    const rates = this.#rates.get(replica);
+    const last = this.#rates.get(replica);
+    const rates = last?.sample === this.#sampleCount ? last : undefined;
     return {
       rangeId,
       nodeId,
@@ -159,18 +164,17 @@ export class ReplicaReports {
     };
   }
 
-  #sample(): void {
-    const { stores } = this.#options;
+  #sample(used: readonly Replica[]): void {
+    const sample = ++this.#sampleCount;
     const perSecond = 1_000 / sampleMs;
-    for (const replica of stores.index.active()) {
+    for (const replica of used) {
       const { reads, writes } = replica.figures;
-      const rates = this.#rates.get(replica);
+      let rates = this.#rates.get(replica);
       if (rates === undefined) {
-        if (reads + writes > 0) {
-          this.#rates.set(replica, { reads, writes, readsPerSecond: 0, writesPerSecond: 0 });
-        }
-        continue;
+        rates = { sample, reads: 0, writes: 0, readsPerSecond: 0, writesPerSecond: 0 };
+        this.#rates.set(replica, rates);
       }
+      rates.sample = sample;
       rates.readsPerSecond = (reads - rates.reads) * perSecond;
       rates.writesPerSecond = (writes - rates.writes) * perSecond;
       rates.reads = reads;

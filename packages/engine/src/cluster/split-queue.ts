@@ -2,6 +2,7 @@ import type { RangeId } from "#base/ids.ts";
 import { firstSplitKey } from "#base/keys.ts";
 import { compareBytes } from "#base/bytes.ts";
 import type { KnobValues } from "#base/knobs.ts";
+import { loadPeriodMs } from "#range/load-sampler.ts";
 import type { Replica } from "#range/replica.ts";
 import type { NodeReplicas } from "#range/node-replicas.ts";
 import type { Cancel, Runtime } from "#runtime/ports.ts";
@@ -18,8 +19,7 @@ export interface SplitQueueOptions {
   >;
 }
 
-const periodMs = 2_000;
-/** Ranges without requests are checked only this often, because only their size or the knobs can change. */
+/** All ranges are checked this often, for those whose lease or size has come without a request. */
 const periodsPerSweep = 10;
 /** The load must have been too high at so many looks in a row. */
 const busyPeriodsMin = 3;
@@ -45,16 +45,27 @@ export class SplitQueue {
   readonly #options: SplitQueueOptions;
   readonly #watched = new Map<RangeId, Watched>();
   #stop: Cancel = () => {};
-  #periods = 0;
+  readonly #used: () => readonly Replica[];
+  /** Ranges whose size has changed since the last look, or is not counted yet. */
+  readonly #resized = new Set<RangeId>();
+  /** The knob at the last look. */
+  #bytesMax: number;
   #isSplitting = false;
   #isClosed = false;
 
   constructor(options: SplitQueueOptions) {
     this.#options = options;
+    this.#used = options.stores.use.watch();
+    this.#bytesMax = options.knobs.rangeSplitBytes;
   }
 
   start(): void {
-    this.#stop = this.#options.runtime.clock.every(periodMs, () => {
+    const { runtime, stores } = this.#options;
+    stores.onFlushed((rangeIds) => {
+      for (const rangeId of rangeIds) this.#resized.add(rangeId);
+    });
+    this.#stop = runtime.clock.every(loadPeriodMs, () => {
+      stores.loadPeriods.end();
       this.#look();
     });
   }
@@ -117,17 +128,19 @@ export class SplitQueue {
     void this.#splitAll(candidates);
   }
 
-  /** Busy and watched ranges, and periodically all of them. */
+  /** Used, resized and watched ranges, and periodically all of them. */
   #inTurn(): Iterable<Replica> {
-    const { stores } = this.#options;
-    const active = new Set(stores.index.active());
-    for (const replica of active) replica.load.turn(periodMs);
-    if (++this.#periods % periodsPerSweep === 0) return stores.unsorted();
-    for (const rangeId of this.#watched.keys()) {
+    const { stores, knobs } = this.#options;
+    const due = new Set(this.#used());
+    for (const rangeId of [...this.#resized, ...this.#watched.keys()]) {
       const replica = stores.replica(rangeId);
-      if (replica !== undefined) active.add(replica);
+      if (replica !== undefined) due.add(replica);
+      if (replica === undefined || stores.isCounted(rangeId)) this.#resized.delete(rangeId);
     }
-    return active;
+    const isSweep =
+      stores.loadPeriods.count % periodsPerSweep === 0 || knobs.rangeSplitBytes !== this.#bytesMax;
+    this.#bytesMax = knobs.rangeSplitBytes;
+    return isSweep ? stores.unsorted() : due.values().filter(({ isClosed }) => !isClosed);
   }
 
   #isBusy({ load }: Replica): boolean {
@@ -195,6 +208,7 @@ export class SplitQueue {
       if (outcome?.kind === "split") {
         replica.load.reset();
         this.#watched.delete(replica.rangeId);
+        this.#resized.add(outcome.left.rangeId).add(outcome.right.rangeId);
         return;
       }
     } catch (error) {

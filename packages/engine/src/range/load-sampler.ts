@@ -32,13 +32,33 @@ interface Sample {
   readonly written: { readonly first: Uint8Array; readonly last: Uint8Array } | undefined;
 }
 
+export const loadPeriodMs = 2_000;
+
+/** The time of a node's samplers. They read it when they are used, so no timer has to visit thousands of them. */
+export class LoadPeriods {
+  readonly lengthMs: number;
+  /** So many have ended. */
+  count = 0;
+
+  constructor(lengthMs: number) {
+    this.lengthMs = lengthMs;
+  }
+
+  end(): void {
+    this.count++;
+  }
+}
+
 /**
  * Measures the load of one replica: how many requests, how many bytes, and on which keys. Counting takes a
  * few nanoseconds per request. One in eight requests has one key sampled, in a reservoir (Vitter, "Random
- * Sampling with a Reservoir", 1985). Each turn takes weight from the old samples, so they describe
+ * Sampling with a Reservoir", 1985). Each period takes weight from the old samples, so they describe
  * the last seconds.
  */
 export class LoadSampler {
+  readonly #periods: LoadPeriods;
+  /** The period that the counts of requests and bytes belong to. */
+  #period: number;
   readonly #samples: Sample[] = [];
   /** Requests sampled since the reservoir was first full. */
   #offered = 0;
@@ -49,7 +69,9 @@ export class LoadSampler {
   #bytesPerSecond = 0;
 
   /** The seed must not be zero. */
-  constructor(seed: number) {
+  constructor(seed: number, periods: LoadPeriods) {
+    this.#periods = periods;
+    this.#period = periods.count;
     this.#random = seed >>> 0 || 1;
   }
 
@@ -59,41 +81,27 @@ export class LoadSampler {
     // These are the checks of foreign keys. A split between the rows and their parents would make each commit one across ranges.
     if (request.kind === "lock" && request.strength === "keyShare") return;
     if (request.kind === "get" && request.keys.length === 1 && isOfCatalog(request.keys[0])) return;
+    this.#catchUp();
     if (++this.#requests % sampledOneIn === 0) this.#look(request);
   }
 
-  /** A moving average over the last seconds, as of the last turn. */
+  /** A moving average over the last seconds, as of the last period. */
   get requestsPerSecond(): number {
+    this.#catchUp();
     return this.#requestsPerSecond;
   }
 
   /** Size of the requests, not of the answers. Estimated from the samples. */
   get bytesPerSecond(): number {
+    this.#catchUp();
     return this.#bytesPerSecond;
   }
 
   /** Of reads whose transaction has read something before, as those of a join or behind an index. */
   get laterReadShare(): number {
+    this.#catchUp();
     const { length } = this.#samples.filter(({ isLaterRead }) => isLaterRead);
     return length === 0 ? 0 : length / this.#samples.length;
-  }
-
-  /** Call it every second or every few seconds. It costs next to nothing when there were no requests. */
-  turn(elapsedMs: number): void {
-    if (this.#requests === 0 && this.#requestsPerSecond === 0) return;
-    const kept = 0.5 ** (elapsedMs / halfLifeMs);
-    const perSecond = 1_000 / elapsedMs;
-    const bytes = this.#sampledBytes * sampledOneIn;
-    this.#requestsPerSecond = decayed(this.#requestsPerSecond, this.#requests * perSecond, kept);
-    this.#bytesPerSecond = decayed(this.#bytesPerSecond, bytes * perSecond, kept);
-    if (this.#requests === 0) {
-      this.#samples.length = Math.floor(this.#samples.length * kept);
-    } else if (this.#samples.length === samplesMax) {
-      // The samples weigh as much as the rate that they stand for: a few stray requests in a pause replace few of them.
-      this.#offered = Math.max(samplesMax, Math.floor(this.#offered * kept));
-    }
-    this.#requests = 0;
-    this.#sampledBytes = 0;
   }
 
   /** Call it after a split, because the samples cover both halves. */
@@ -108,6 +116,7 @@ export class LoadSampler {
 
   /** Where to split so that both halves get their share of the load, and few commits lie in both; undefined if no key does that. */
   divide(): LoadDivision | undefined {
+    this.#catchUp();
     const count = this.#samples.length;
     if (count < samplesMin) return undefined;
     const sorted = this.#samples.map(({ key }) => key).sort(compareBytes);
@@ -132,6 +141,33 @@ export class LoadSampler {
     }
     if (hot === undefined || hot.run / count < hotShare) return undefined;
     return { kind: "hotKey", key: hot.key, fraction: hot.run / count };
+  }
+
+  /** Takes in the periods that have ended since the last request or question. Only the first of them can have had requests. */
+  #catchUp(): void {
+    const { count, lengthMs } = this.#periods;
+    const ended = count - this.#period;
+    if (ended === 0) return;
+    this.#period = count;
+    this.#decay(lengthMs);
+    if (ended > 1) this.#decay((ended - 1) * lengthMs);
+  }
+
+  #decay(elapsedMs: number): void {
+    if (this.#requests === 0 && this.#requestsPerSecond === 0) return;
+    const kept = 0.5 ** (elapsedMs / halfLifeMs);
+    const perSecond = 1_000 / elapsedMs;
+    const bytes = this.#sampledBytes * sampledOneIn;
+    this.#requestsPerSecond = decayed(this.#requestsPerSecond, this.#requests * perSecond, kept);
+    this.#bytesPerSecond = decayed(this.#bytesPerSecond, bytes * perSecond, kept);
+    if (this.#requests === 0) {
+      if (this.#samples.length > 0) this.#samples.length = Math.floor(this.#samples.length * kept);
+    } else if (this.#samples.length === samplesMax) {
+      // The samples weigh as much as the rate that they stand for: a few stray requests in a pause replace few of them.
+      this.#offered = Math.max(samplesMax, Math.floor(this.#offered * kept));
+    }
+    this.#requests = 0;
+    this.#sampledBytes = 0;
   }
 
   /** The commits that a split at this key would spread over one more range. */

@@ -21,6 +21,7 @@ import { DataCare } from "./data-care.ts";
 import { GarbageSweeper } from "./garbage-sweeper.ts";
 import type { HlcClock } from "./hlc-clock.ts";
 import { LeaseCount } from "./lease-count.ts";
+import { loadPeriodMs, LoadPeriods } from "./load-sampler.ts";
 import { LockHandover } from "./lock-handover.ts";
 import { leaveLeases } from "./leave-leases.ts";
 import { lockRecords } from "./lock-records.ts";
@@ -30,6 +31,7 @@ import { Quiescence } from "./quiescence.ts";
 import { RaftTransport } from "./raft-transport.ts";
 import type { RangeDescriptor } from "./range-descriptor.ts";
 import { observeRanges } from "./range-metrics.ts";
+import { RangeUse } from "./range-use.ts";
 import { StatisticsRecount } from "./statistics-recount.ts";
 import { isRemoved } from "./replica-state.ts";
 import type { ReplicaHost } from "./replica-host.ts";
@@ -99,6 +101,9 @@ export class NodeReplicas {
   readonly groupCommit: GroupCommit;
   readonly #turns: ReplicaTurns;
   readonly #index = new ReplicaIndex();
+  readonly use = new RangeUse<Replica>();
+  /** Whoever judges the loads of the replicas ends these. */
+  readonly loadPeriods = new LoadPeriods(loadPeriodMs);
   readonly #quiescence: Quiescence;
   readonly #elections: StartElections;
   readonly #recount: StatisticsRecount;
@@ -223,6 +228,8 @@ export class NodeReplicas {
     this.#host = {
       ...options,
       memory: this.#memory,
+      use: this.use,
+      loadPeriods: this.loadPeriods,
       followerChoices: new FollowerChoices(runtime.clock),
       send: (to, rangeId, message, mayWait) => {
         this.#transport.send(to, rangeId, message, mayWait);
@@ -299,9 +306,6 @@ export class NodeReplicas {
       this.#quiescence.start(),
       runtime.clock.every(recentCommitsTurnMs, () => {
         this.#memory.turn();
-      }),
-      runtime.clock.every(ReplicaIndex.recentMs, () => {
-        this.#index.turn();
       }),
       runtime.clock.every(abandonedLookMs, () => {
         this.abandoned.look();
@@ -384,7 +388,7 @@ export class NodeReplicas {
   }
 
   /** Subsets of the replicas, for tasks that run often. */
-  get index(): Pick<ReplicaIndex, "active" | "empty" | "leaders" | "ledBy"> {
+  get index(): Pick<ReplicaIndex, "empty" | "leaders" | "ledBy"> {
     return this.#index;
   }
 
@@ -435,7 +439,7 @@ export class NodeReplicas {
     const replica = this.#replicas.get(rangeId);
     if (replica === undefined) return { kind: "noReplica" };
     if (this.#elections.isAsleep(replica)) this.#elections.wake(replica);
-    this.#index.markActive(replica);
+    this.use.note(replica);
     try {
       const response = replica.execute(request, signal);
       if (!(response instanceof Promise)) return response;
@@ -544,6 +548,11 @@ export class NodeReplicas {
   /** Makes everything applied so far durable. */
   flush(): Promise<void> {
     return this.#options.store.flush();
+  }
+
+  /** Called with the ranges whose `statistics` a flush has changed. */
+  onFlushed(handler: (rangeIds: readonly RangeId[]) => void): void {
+    this.#options.store.onFlushed(handler);
   }
 
   /** See Store. */

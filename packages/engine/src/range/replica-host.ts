@@ -8,8 +8,10 @@ import type { Store } from "#storage/store.ts";
 import type { Applied } from "./applier.ts";
 import type { HlcClock } from "./hlc-clock.ts";
 import type { Lease } from "./lease.ts";
+import type { LoadPeriods } from "./load-sampler.ts";
 import type { FollowerChoices } from "./quick-follower.ts";
 import type { RangeDescriptor } from "./range-descriptor.ts";
+import type { RangeUse } from "./range-use.ts";
 import type { Replica } from "./replica.ts";
 import type { ServingMemory } from "./served-range.ts";
 import type { StoreLiveness } from "./store-liveness.ts";
@@ -23,6 +25,8 @@ export interface ReplicaHost {
   readonly store: Store;
   readonly liveness: StoreLiveness;
   readonly memory: ServingMemory;
+  readonly use: RangeUse<Replica>;
+  readonly loadPeriods: LoadPeriods;
   readonly followerChoices: FollowerChoices;
   readonly knobs: Pick<
     KnobValues,

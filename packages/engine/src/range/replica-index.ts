@@ -1,24 +1,18 @@
 import type { NodeId } from "#base/ids.ts";
 import type { Replica } from "./replica.ts";
 
-/** Long enough for every periodic sampler to see each replica that did something. */
-const recentMs = 15_000;
-
 const nobody: ReadonlySet<Replica> = new Set();
 
 /**
  * Indexes this node's replicas by what periodic tasks need, so that thousands of sleeping replicas cost
  * nothing.
  *
- * - `ledBy` and `empty` are as of the last `note`, which follows every event that can change them.
- * - `active` contains every replica that had a request in the last fifteen seconds, and some more.
+ * `ledBy` and `empty` are as of the last `note`, which follows every event that can change them.
  */
 export class ReplicaIndex {
   readonly #leaders = new Map<Replica, NodeId>();
   readonly #led = new Map<NodeId, Set<Replica>>();
   readonly #empty = new Set<Replica>();
-  #recent = new Set<Replica>();
-  #earlier: ReadonlySet<Replica> = nobody;
 
   /** Records the replica's present leader, and whether it has data. */
   note(replica: Replica): void {
@@ -62,27 +56,4 @@ export class ReplicaIndex {
   get empty(): ReadonlySet<Replica> {
     return this.#empty;
   }
-
-  /** Call it when the replica gets a request. */
-  markActive(replica: Replica): void {
-    this.#recent.add(replica);
-  }
-
-  *active(): Iterable<Replica> {
-    for (const replica of this.#recent) if (!replica.isClosed) yield replica;
-    for (const replica of this.#earlier) {
-      if (!replica.isClosed && !this.#recent.has(replica)) yield replica;
-    }
-  }
-
-  /** Call it every `recentMs`. Replicas that still have load stay active. */
-  turn(): void {
-    for (const replica of this.#earlier) {
-      if (!replica.isClosed && replica.load.requestsPerSecond > 0) this.#recent.add(replica);
-    }
-    this.#earlier = this.#recent;
-    this.#recent = new Set();
-  }
-
-  static readonly recentMs = recentMs;
 }

@@ -65,6 +65,8 @@ export class Replica implements ServedReplica {
   readonly origins = new RequestOrigins();
   /** When the range was created by a split on this node, by the monotonic clock. */
   bornAtMs = -Infinity;
+  /** See RangeUse. */
+  listedFor = 0;
   readonly #host: ReplicaHost;
   readonly #raft: RaftNode;
   readonly #lease: LeaseKeeper;
@@ -89,7 +91,7 @@ export class Replica implements ServedReplica {
     this.#host = host;
     this.rangeId = rangeId;
     this.replicaId = replicaId;
-    this.load = new LoadSampler(rangeId);
+    this.load = new LoadSampler(rangeId, host.loadPeriods);
     this.#members = new MemberNodes(replicaId, host.liveness);
     this.#quick = new QuickFollower(host.followerChoices, this.#members);
     this.#state = loadReplicaState(host.store, rangeId);
@@ -262,6 +264,10 @@ export class Replica implements ServedReplica {
 
   schedule(): void {
     this.#host.schedule(this);
+  }
+
+  noteUse(): void {
+    this.#host.use.note(this);
   }
 
   descriptorsWithin(spans: readonly Span[]): readonly RangeDescriptor[] {

@@ -57,6 +57,8 @@ export interface ServedReplica {
   nextLeaseAppliedIndex(): number;
   /** Call it after a proposal. */
   schedule(): void;
+  /** Call it when a counter has changed, which may be long after the request came. */
+  noteUse(): void;
   /** Descriptors of this node's ranges that overlap the spans. */
   descriptorsWithin(spans: readonly Span[]): readonly RangeDescriptor[];
 }
@@ -158,6 +160,7 @@ export class ServedRange {
   count(figure: keyof ServedFigures, amount = 1): void {
     this.#figures[figure] += amount;
     this.node.memory.figures[figure] += amount;
+    this.replica.noteUse();
   }
 
   /** Returns undefined if this replica may serve up to the timestamp now. */

@@ -1,5 +1,6 @@
 import type { NodeId, RangeId } from "#base/ids.ts";
 import type { NodeReplicas } from "#range/node-replicas.ts";
+import type { Replica } from "#range/replica.ts";
 import type { Clock } from "#runtime/ports.ts";
 
 /** A little less than a second, so that every second pulse of the placement takes one. */
@@ -23,12 +24,14 @@ interface RangeClient {
 export class RangeClients {
   readonly #clock: Clock;
   readonly #stores: NodeReplicas;
+  readonly #used: () => readonly Replica[];
   readonly #clients = new Map<RangeId, RangeClient>();
   #sampledAtMs = 0;
 
   constructor(options: { readonly clock: Clock; readonly stores: NodeReplicas }) {
     this.#clock = options.clock;
     this.#stores = options.stores;
+    this.#used = options.stores.use.watch();
   }
 
   /** Undefined if there is none, or the range has hardly been used of late. */
@@ -56,10 +59,14 @@ export class RangeClients {
     const lastMs = this.#sampledAtMs;
     if (nowMs - lastMs < sampleMs) return;
     this.#sampledAtMs = nowMs;
+    const due = new Set(this.#used());
     for (const [rangeId, { seenAtMs }] of this.#clients) {
+      const replica = this.#stores.replica(rangeId);
       if (nowMs - seenAtMs > keptMs) this.#clients.delete(rangeId);
+      else if (replica !== undefined) due.add(replica);
     }
-    for (const replica of this.#stores.index.active()) {
+    for (const replica of due) {
+      if (replica.isClosed) continue;
       const { rangeId, raft, origins } = replica;
       const { count, main } = origins.take(this.#stores.nodeId);
       const perSecond = (count * 1_000) / (nowMs - lastMs);

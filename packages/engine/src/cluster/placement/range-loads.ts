@@ -12,7 +12,7 @@ export class RangeLoads {
   /** A load that the figures show for so long is no burst: one large statement may fall into two samples. */
   static readonly lastingMs = 3 * sampleMs;
   readonly #clock: Clock;
-  readonly #stores: NodeReplicas;
+  readonly #used: () => readonly Replica[];
   #loads = new Map<RangeId, number>();
   /** Requests served until the last sample. */
   readonly #served = new WeakMap<Replica, number>();
@@ -21,7 +21,7 @@ export class RangeLoads {
 
   constructor(options: { readonly clock: Clock; readonly stores: NodeReplicas }) {
     this.#clock = options.clock;
-    this.#stores = options.stores;
+    this.#used = options.stores.use.watch();
   }
 
   get total(): number {
@@ -47,12 +47,12 @@ export class RangeLoads {
     this.#sampledAtMs = nowMs;
     const loads = new Map<RangeId, number>();
     this.#total = 0;
-    for (const replica of this.#stores.index.active()) {
+    for (const replica of this.#used()) {
       const { raft, rangeId } = replica;
       const served = servedBy(replica);
       const before = this.#served.get(replica) ?? 0;
       this.#served.set(replica, served);
-      if (raft.role !== "leader" || served === before) continue;
+      if (replica.isClosed || raft.role !== "leader" || served === before) continue;
       const perSecond = ((served - before) * 1_000) / elapsedMs;
       loads.set(rangeId, perSecond);
       this.#total += perSecond;
