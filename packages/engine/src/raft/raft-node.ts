@@ -299,10 +299,7 @@ export class RaftNode {
     if (!isIdle) return false;
     const others = [...state.progress.values()].filter((progress) => progress.peer !== state.self);
     const awake = others.filter((progress) => isLive(progress.peer));
-    // A member that has yet to promise its store's support could never become a voter or the leader.
-    const isSettled = ({ peer, match, supportEpoch }: Progress) =>
-      match === log.lastIndex && supportEpoch >= (state.support?.receivedFrom(peer) ?? 0);
-    if (!awake.every(isSettled)) return false;
+    if (!awake.every((progress) => isSettled(state, progress))) return false;
     for (const progress of awake) sendHeartbeat(state, progress, true);
     state.isQuiescent = true;
     return true;
@@ -552,9 +549,22 @@ function movesTerm(message: Message): boolean {
   return message.kind !== "preVoteResponse" || !message.granted;
 }
 
-/** Late answers to a leader, and its own request to sleep, let the group sleep on. */
+/** A member that has yet to promise its store's support could never become a voter or the leader. */
+function isSettled(state: RaftState, { peer, match, supportEpoch }: Progress): boolean {
+  return match === state.log.lastIndex && supportEpoch >= (state.support?.receivedFrom(peer) ?? 0);
+}
+
+/**
+ * Late answers to a leader, and its own request to sleep, let the group sleep on. Where a round trip takes longer than a tick,
+ * the answers to the last heartbeat are always late.
+ */
 function endsQuiescence(state: RaftState, message: Message): boolean {
   if (message.term > state.term) return true;
   if (message.kind === "heartbeat") return !message.quiesce;
+  if (message.kind === "heartbeatResponse") {
+    const progress = state.progress.get(message.from);
+    if (progress === undefined || message.term < state.term) return true;
+    return message.supportEpoch !== progress.supportEpoch || !isSettled(state, progress);
+  }
   return message.kind !== "appendResponse" || message.rejected;
 }

@@ -192,6 +192,8 @@ export function onHeartbeatResponse(state: RaftState, message: HeartbeatResponse
   progress.supportEpoch = message.supportEpoch;
   progress.isProbeOut = false;
   state.isSendDue = true;
+  // This may be a follower that has missed the request to sleep, and asks whether its leader is still there.
+  if (state.isQuiescent) sendHeartbeat(state, progress, true);
   // Messages on their way may be lost, and so may a snapshot that was reported as arrived. An empty message
   // after them makes the follower report what it has.
   const isWaiting =
