@@ -3,6 +3,7 @@ import type { NodeId } from "#base/ids.ts";
 import type { Cancel, Clock } from "#runtime/ports.ts";
 import type { HlcClock } from "./hlc-clock.ts";
 import type { ReplicaIndex } from "./replica-index.ts";
+import { replicasPerTurn } from "./replica-turns.ts";
 import type { Replica } from "./replica.ts";
 import type { StoreLiveness } from "./store-liveness.ts";
 
@@ -37,6 +38,10 @@ const wokenMsMax = 2_000;
  * If all replicas sleep, there are no ticks. A sleeping replica costs nothing: its lease depends on the
  * support of peers' stores, and while that is unbroken, only replicas that fell asleep since the last check
  * are checked.
+ *
+ * Raft's time must not run ahead of its work. So a turn of the event loop ticks no more replicas than it processes, and a round of ticks
+ * ends before the next one begins. Otherwise, where thousands are awake on a slow node, each election would time out before its
+ * messages have left, and would keep the node too busy for the next one.
  */
 export class Quiescence {
   readonly #options: QuiescenceOptions;
@@ -51,6 +56,7 @@ export class Quiescence {
   /** Live peers when a life last changed, each with its stretch of support. */
   #livePeers: ReadonlyMap<NodeId, string> = new Map();
   #isStarted = false;
+  #isRoundUnderWay = false;
   #stopTicks: Cancel | undefined;
 
   constructor(options: QuiescenceOptions) {
@@ -102,8 +108,17 @@ export class Quiescence {
   }
 
   #tick(): void {
-    const { index, dozed } = this.#options;
-    for (const replica of this.#awake) {
+    if (this.#isRoundUnderWay) return;
+    this.#isRoundUnderWay = true;
+    this.#tickSome([...this.#awake], 0);
+  }
+
+  #tickSome(round: readonly Replica[], from: number): void {
+    const { clock, index, dozed } = this.#options;
+    if (!this.#isStarted) return;
+    const to = from + replicasPerTurn;
+    for (const replica of round.slice(from, to)) {
+      if (!this.#awake.has(replica)) continue;
       if (replica.raft.isQuiescent) {
         this.#awake.delete(replica);
         this.#dozed.add(replica);
@@ -113,6 +128,13 @@ export class Quiescence {
         index.note(replica);
       }
     }
+    if (to < round.length) {
+      clock.soon(() => {
+        this.#tickSome(round, to);
+      });
+      return;
+    }
+    this.#isRoundUnderWay = false;
     this.#wakeSome();
     if (this.#awake.size === 0) this.#stopTicking();
   }

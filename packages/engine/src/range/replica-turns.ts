@@ -3,7 +3,7 @@ import type { GroupCommit } from "./group-commit.ts";
 import type { Replica } from "./replica.ts";
 
 /** Replicas processed per turn of the event loop. Heartbeats must not wait for thousands of replicas. */
-const replicasPerTurn = 256;
+export const replicasPerTurn = 256;
 
 export interface ReplicaTurnsOptions {
   readonly clock: Pick<Clock, "soon">;
