@@ -118,6 +118,10 @@ export function onPreVote(state: RaftState, message: PreVoteMessage): void {
     message.term > state.term &&
     state.log.isUpToDate({ index: message.lastIndex, term: message.lastTerm });
   answerPreVote(state, message.from, isGranted ? message.term : undefined);
+  // Two whose pre-votes have crossed would both vote for themselves, and then wait for another timeout. One of them gives way.
+  if (isGranted && state.role === "preCandidate" && message.from < state.self) {
+    state.becomeFollower(state.term, nobody);
+  }
 }
 
 /** Grants the pre-vote for a term, or refuses it. */

@@ -344,7 +344,8 @@ export class NodeReplicas {
     const { runtime } = this.#options;
     runtime.clock.after(startCampaignMs * (0.5 + runtime.random.float()), () => {
       if (this.#isClosed || replica.leaderNode !== 0 || attemptsLeft === 0) return;
-      replica.raft.campaign();
+      // The votes of distant members may still be on their way.
+      if (replica.raft.role !== "candidate") replica.raft.campaign();
       this.#schedule(replica);
       this.#campaignSoon(replica, attemptsLeft - 1);
     });
@@ -537,6 +538,9 @@ export class NodeReplicas {
     const right = this.#replicas.split(left, applied);
     this.#host.changed(left);
     if (right === undefined) return;
+    // The right half is served only once a follower has applied the split, too.
+    left.raft.announceCommit();
+    this.#schedule(left);
     // The node that served the range until now should serve both halves.
     if (left.raft.role === "leader") right.raft.campaign();
     else this.#campaignSoon(right, startCampaignsMax);
