@@ -368,7 +368,7 @@ export class LivenessTable implements StoreLiveness {
     }
     const problem = this.#hlc.isTooFarAhead(clock)
       ? "peer clock is too far ahead; its heartbeat is not heard"
-      : "this node's disk is too slow for its clock bound; a heartbeat is not heard";
+      : "this node or its disk was too slow to store its clock bound; a heartbeat is not heard";
     this.#runtime.log.warn(problem, { peer, aheadMs: clock.wallMs - this.#hlc.wallMs() });
   }
 
