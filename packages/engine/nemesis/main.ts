@@ -1,4 +1,5 @@
 import { existsSync } from "node:fs";
+import { constants } from "node:os";
 import { resolve } from "node:path";
 import { fileURLToPath } from "node:url";
 import { parseArgs } from "node:util";
@@ -35,7 +36,7 @@ Options:
 Faults:
 ${allFaultKinds.map((kind) => `  ${kind.padEnd(10)} ${faultKinds[kind]}`).join("\n")}
 
-Exit code 0: nothing wrong; 1: something is, and history, findings and logs are kept; 2: wrong option.
+Exit code 0: nothing wrong; 1: something is, and history, findings, logs and data are kept; 2: wrong option.
 `;
 
 class WrongOption extends Error {
@@ -182,6 +183,11 @@ function verdictOn(findings: NemesisResult["workloads"][number]["findings"]): st
   if (findings === undefined) return "not checked: its last reads are missing";
   if (findings.length === 0) return "nothing wrong";
   return `${findings.length} found: ${[...new Set(findings.map(({ anomaly }) => anomaly))].join(", ")}`;
+}
+
+// A run cleans up as the process exits, which a signal alone would skip.
+for (const signal of ["SIGINT", "SIGTERM", "SIGHUP"] as const) {
+  process.on(signal, () => process.exit(128 + constants.signals[signal]));
 }
 
 try {

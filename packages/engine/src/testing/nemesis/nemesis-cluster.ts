@@ -70,7 +70,7 @@ export class NemesisCluster {
       );
     }
     for (const node of this.nodes) node.start();
-    await this.ready(startMsMax);
+    await this.ready(startMsMax, { mayRestart: false });
     await this.replicated(startMsMax);
   }
 
@@ -86,9 +86,11 @@ export class NemesisCluster {
     this.proxies.close();
   }
 
+  /** Nodes that still run are killed. It waits for nothing, so it may be called as this process exits. */
   deleteFolder(): void {
+    for (const node of this.nodes) void node.kill();
     this.small?.disk.unmount();
-    rmSync(this.folder, { recursive: true, force: true });
+    rmSync(this.folder, { recursive: true, force: true, maxRetries: 5 });
   }
 
   node(machine: number): NodeProcess {
@@ -118,11 +120,15 @@ export class NemesisCluster {
     );
   }
 
-  /** Waits until every node says that it is ready. */
-  async ready(withinMs: number): Promise<void> {
+  /** Waits until every node says that it is ready. `mayRestart`: somebody starts those again that end. */
+  async ready(withinMs: number, { mayRestart = true } = {}): Promise<void> {
     const deadline = performance.now() + withinMs;
     for (const node of this.nodes) {
       while (!(await this.isReady(node))) {
+        const ended = mayRestart ? undefined : this.nodes.find(({ isRunning }) => !isRunning);
+        if (ended !== undefined) {
+          throw new Error(`node ${ended.nodeId} has ended: ${ended.lastLogLine}`);
+        }
         if (performance.now() > deadline) {
           const said = await this.#askHealth(node, "state").then(
             (response) => response.text(),

@@ -1,5 +1,5 @@
-import { copyFileSync, mkdirSync, writeFileSync } from "node:fs";
-import { join } from "node:path";
+import { cpSync, existsSync, mkdirSync, rmSync, writeFileSync } from "node:fs";
+import { basename, join } from "node:path";
 import { SimRandom } from "#runtime/sim/sim-random.ts";
 import type { Finding } from "#testing/consistency/history.ts";
 import { listAppendEdn } from "./edn-history.ts";
@@ -42,7 +42,7 @@ export interface NemesisResult {
   readonly faultCounts: ReadonlyMap<FaultKind, number>;
   /** From the end of the last fault until every node had committed a write. */
   readonly recoveryMs: number;
-  /** Where history and logs are; undefined when nothing was wrong. */
+  /** Where history, logs and data folders are; undefined when nothing was wrong. */
   readonly artefacts: string | undefined;
 }
 
@@ -85,6 +85,9 @@ export async function runNemesis(
     firstRelease: options.otherRelease,
     ...(options.faults.includes("disk") ? { smallDiskBytes } : {}),
   });
+  // An interrupted run would leave a mounted disk behind.
+  const deleteFolder = () => cluster.deleteFolder();
+  process.once("exit", deleteFolder);
   const run = new Run(options, cluster, random, log);
   try {
     await run.run();
@@ -99,7 +102,8 @@ export async function runNemesis(
   if (isWrong) {
     keepArtefacts(artefactsFolder, cluster, run.workloads, result, lines);
   }
-  cluster.deleteFolder();
+  process.off("exit", deleteFolder);
+  deleteFolder();
   return { ...result, artefacts: isWrong ? artefactsFolder : undefined };
 }
 
@@ -115,6 +119,7 @@ class Run {
   readonly #hasFinished = new Set<Workload>();
   #faultCounts: ReadonlyMap<FaultKind, number> = new Map();
   #recoveryMs = 0;
+  #hasStarted = false;
   #isStopping = false;
 
   constructor(
@@ -132,6 +137,7 @@ class Run {
 
   async run(): Promise<void> {
     await this.#cluster.start();
+    this.#hasStarted = true;
     this.#log(`${this.#options.nodes} nodes in ${this.#cluster.folder}`);
     const setUp = new SqlSession(this.#cluster, this.#ledger, () => 1);
     for (const workload of this.workloads) {
@@ -178,6 +184,7 @@ class Run {
 
   /** When all nodes have stopped: their folders hold the same. */
   async compareReplicas(): Promise<void> {
+    if (!this.#hasStarted) return;
     await this.#attemptOrComplain(async () => {
       const folders = this.#cluster.nodes.map(
         ({ nodeId, dataFolder }) => [nodeId, dataFolder] as const,
@@ -290,7 +297,11 @@ function keepArtefacts(
   );
   writeFileSync(join(folder, "findings.txt"), [...findings, ...result.complaints, ""].join("\n"));
   writeFileSync(join(folder, "faults.log"), `${lines.join("\n")}\n`);
-  for (const { machine, logFile } of cluster.nodes) {
-    copyFileSync(logFile, join(folder, `node${machine}.log`));
+  // A seed does not replay real processes exactly, so what the replicas hold may never be seen again.
+  cluster.small?.disk.makeRoom();
+  for (const path of cluster.nodes.flatMap(({ logFile, dataFolder }) => [logFile, dataFolder])) {
+    const copy = join(folder, basename(path));
+    rmSync(copy, { recursive: true, force: true });
+    if (existsSync(path)) cpSync(path, copy, { recursive: true });
   }
 }

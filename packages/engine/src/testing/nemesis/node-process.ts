@@ -82,6 +82,10 @@ export class NodeProcess {
     return this.#options.logFile;
   }
 
+  get lastLogLine(): string {
+    return readFileSync(this.logFile, "utf8").trimEnd().split("\n").at(-1) ?? "";
+  }
+
   start(): void {
     if (this.#child !== undefined) return;
     mkdirSync(this.#options.dataFolder, { recursive: true });

@@ -20,7 +20,8 @@ export class SmallDisk {
   }
 
   unmount(): void {
-    spawnSync("umount", [this.#folder]);
+    // A node that was killed a moment ago may still have files open.
+    spawnSync("umount", ["--lazy", this.#folder]);
   }
 
   /** Leaves this much free, and returns how much really is. */
