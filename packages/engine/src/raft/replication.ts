@@ -191,7 +191,8 @@ export function onHeartbeatResponse(state: RaftState, message: HeartbeatResponse
   progress.isActive = true;
   progress.supportEpoch = message.supportEpoch;
   progress.isProbeOut = false;
-  state.isSendDue = true;
+  // A leader that seems to have work does not fall asleep, and a busy node takes a while to find that it has none.
+  state.isSendDue ||= hasUnsentEntries(state);
   // This may be a follower that has missed the request to sleep, and asks whether its leader is still there.
   if (state.isQuiescent) sendHeartbeat(state, progress, true);
   // Messages on their way may be lost, and so may a snapshot that was reported as arrived. An empty message
@@ -200,6 +201,10 @@ export function onHeartbeatResponse(state: RaftState, message: HeartbeatResponse
     progress.state === "replicate" ||
     (progress.state === "probe" && progress.next > state.log.lastIndex);
   if (isWaiting && progress.match < progress.next - 1) sendEmptyAppend(state, progress);
+}
+
+function hasUnsentEntries({ progress, log, self }: RaftState): boolean {
+  return progress.values().some(({ peer, next }) => peer !== self && next <= log.lastIndex);
 }
 
 function sendEmptyAppend(state: RaftState, progress: Progress): void {

@@ -38,8 +38,8 @@ test("a slow node with many ranges awake does not tick them faster than it proce
   const { cluster, awake, served } = await startedWith(800);
   const { runtime, stores } = cluster.node(1).running;
   const { clock } = runtime;
-  // Each turn of the event loop takes as long as a tick.
-  vi.spyOn(clock, "soon").mockImplementation((run) => void clock.after(100, run));
+  // Each turn of the event loop takes most of a tick. As in Node.js, the turn that a tick asks for comes before the next tick.
+  vi.spyOn(clock, "soon").mockImplementation((run) => void clock.after(90, run));
   let aheadMost = 0;
   for (const replica of stores.replicas) {
     const [tick, process] = [replica.tick.bind(replica), replica.process.bind(replica)];
