@@ -1,5 +1,6 @@
 import { readdirSync, readFileSync, readlinkSync } from "node:fs";
 import { connect, createServer, type Server, type Socket } from "node:net";
+import { PassThrough, type Readable } from "node:stream";
 
 /** Which way of talking is interrupted. Held, as a network would; or reset, as a firewall might. */
 export type CutMode = "hold" | "reset";
@@ -14,6 +15,9 @@ interface Connection {
   readonly to: number;
   readonly caller: Socket;
   readonly callee: Socket;
+  /** What each of them has sent, once it has had its time on the way. */
+  readonly ofCaller: Readable;
+  readonly ofCallee: Readable;
 }
 
 /**
@@ -23,6 +27,7 @@ interface Connection {
  */
 export class LinkProxies {
   readonly #pidOf: (node: number) => number | undefined;
+  readonly #delayMs: number;
   readonly #servers: Server[] = [];
   readonly #nodes: number[] = [];
   readonly #connections = new Set<Connection>();
@@ -30,8 +35,10 @@ export class LinkProxies {
   readonly #waiting = new Set<Socket>();
   readonly #cuts = new Set<string>();
 
-  constructor(pidOf: (node: number) => number | undefined) {
+  /** `delayMs`: how long each byte is on its way. */
+  constructor(pidOf: (node: number) => number | undefined, delayMs = 0) {
     this.#pidOf = pidOf;
+    this.#delayMs = delayMs;
   }
 
   async open(node: number, advertised: Endpoint, listening: Endpoint): Promise<void> {
@@ -83,10 +90,12 @@ export class LinkProxies {
 
   #join(from: number, to: number, caller: Socket, listening: Endpoint): void {
     const callee = connect({ ...listening, noDelay: true });
-    const connection = { from, to, caller, callee };
+    const [ofCaller, ofCallee] = [delayed(caller, this.#delayMs), delayed(callee, this.#delayMs)];
+    const connection = { from, to, caller, callee, ofCaller, ofCallee };
     this.#connections.add(connection);
     const hangUp = () => {
-      this.#hangUp(connection);
+      if (this.#delayMs === 0) this.#hangUp(connection);
+      else setTimeout(() => this.#hangUp(connection), this.#delayMs);
     };
     for (const socket of [caller, callee]) {
       socket.on("error", hangUp);
@@ -95,9 +104,9 @@ export class LinkProxies {
     this.#apply(connection);
   }
 
-  #apply({ from, to, caller, callee }: Connection): void {
-    setFlowing(caller, callee, !this.#isCut(from, to));
-    setFlowing(callee, caller, !this.#isCut(to, from));
+  #apply({ from, to, caller, callee, ofCaller, ofCallee }: Connection): void {
+    setFlowing(ofCaller, callee, !this.#isCut(from, to));
+    setFlowing(ofCallee, caller, !this.#isCut(to, from));
   }
 
   #hangUp(connection: Connection): void {
@@ -116,7 +125,16 @@ export class LinkProxies {
   }
 }
 
-function setFlowing(source: Socket, target: Socket, flows: boolean): void {
+/** The windows of HTTP/2 bound what waits here. */
+function delayed(source: Socket, delayMs: number): Readable {
+  if (delayMs === 0) return source;
+  const line = new PassThrough();
+  source.on("data", (bytes) => setTimeout(() => line.write(bytes), delayMs));
+  source.resume();
+  return line;
+}
+
+function setFlowing(source: Readable, target: Socket, flows: boolean): void {
   // Piped twice, everything would arrive twice.
   source.unpipe(target);
   if (flows) source.pipe(target);

@@ -18,6 +18,8 @@ const startMsMax = 180_000;
 export interface NemesisClusterOptions {
   readonly nodes: number;
   readonly basePort: number;
+  /** From one node to another. */
+  readonly delayMs?: number;
   /** Gives one node a disk of its own of this size, which can be filled; needs the right to mount. */
   readonly smallDiskBytes?: number;
   readonly environment?: Readonly<Record<string, string>>;
@@ -44,7 +46,7 @@ export class NemesisCluster {
     this.#options = options;
     this.folder = mkdtempSync(join(tmpdir(), "holo-nemesis-"));
     this.#lastNodeId = options.nodes;
-    this.proxies = new LinkProxies((machine) => this.node(machine).pid);
+    this.proxies = new LinkProxies((machine) => this.node(machine).pid, options.delayMs);
     const machines = Array.from({ length: options.nodes }, (_, at) => at + 1);
     this.nodes = machines.map(
       (machine) =>

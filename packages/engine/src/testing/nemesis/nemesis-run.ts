@@ -20,6 +20,8 @@ export interface NemesisOptions {
   /** The faults go on until each of them has taken place. */
   readonly meetsAllFaults: boolean;
   readonly basePort: number;
+  /** From one node to another. */
+  readonly delayMs: number;
   /** Variables for the nodes, beside those that make ranges small enough to split all the while. */
   readonly settings: Readonly<Record<string, string>>;
   /** The program `holo-fusion` of another release: nodes begin with it, and change between both. */
@@ -81,6 +83,7 @@ export async function runNemesis(
   const cluster = new NemesisCluster({
     nodes: options.nodes,
     basePort: options.basePort,
+    delayMs: options.delayMs,
     environment,
     firstRelease: options.otherRelease,
     ...(options.faults.includes("disk") ? { smallDiskBytes } : {}),
