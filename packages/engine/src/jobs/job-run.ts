@@ -1,7 +1,7 @@
 import type { SqlError } from "#base/errors.ts";
 import type { KvTransaction } from "#kv/api.ts";
 import type { Clock } from "#runtime/ports.ts";
-import { isOver, putJob, readJob, recordedError, type JobRecord } from "./job-record.ts";
+import { isOver, lockJob, putJob, recordedError, type JobRecord } from "./job-record.ts";
 
 /** Why a run ends before its job does. */
 export type StopReason =
@@ -127,7 +127,7 @@ export class JobRun {
 
   /**
    * Ends the job in the transaction that makes its end true. Throws JobStopped if it is not this run's any more, or if
-   * somebody wants it undone.
+   * somebody wants it undone. Call it last before the commit: from then on, renewals and operators wait.
    */
   async succeed(transaction: KvTransaction, nowMs: number): Promise<void> {
     const record = await this.#own(transaction);
@@ -151,8 +151,9 @@ export class JobRun {
     putJob(transaction, { ...rest, status, finishedAtMs: nowMs, error: recordedError(error) });
   }
 
+  /** The lease is renewed each second, so a transaction that takes longer could never commit on the record of its snapshot. */
   async #own(transaction: KvTransaction): Promise<JobRecord> {
-    const record = await readJob(transaction, this.record.id);
+    const record = await lockJob(transaction, this.record.id);
     if (record === undefined || isOver(record) || record.lease?.run !== this.run) {
       throw new JobStopped("lost");
     }

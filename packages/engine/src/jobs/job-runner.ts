@@ -7,6 +7,7 @@ import {
   createJob,
   isOver,
   isPassing,
+  lockJob,
   putJob,
   readJob,
   readJobs,
@@ -156,7 +157,7 @@ export class JobRunner {
       return leased;
     });
     const run = new JobRun(record, runId, clock);
-    const stopRenewing = clock.every(renewMs, () => void this.#renew(run));
+    const stopRenewing = this.#keepRenewing(() => run);
     const ended = Promise.withResolvers<void>();
     this.#attendedCount++;
     this.#keep(run, ended.promise);
@@ -179,7 +180,7 @@ export class JobRunner {
       try {
         if (error === undefined) return await this.#release(job).then(() => true);
         return await this.#transact(async (transaction) => {
-          const isCancelled = (await readJob(transaction, job.record.id))?.isCancelled === true;
+          const isCancelled = (await lockJob(transaction, job.record.id))?.isCancelled === true;
           await job.fail(transaction, this.#nowMs, isCancelled ? cancelledError() : error);
           return !isCancelled;
         });
@@ -287,7 +288,7 @@ export class JobRunner {
     const fields = { job: id, kind };
     const code = kinds[kind];
     let current = job;
-    const stopRenewing = runtime.clock.every(renewMs, () => void this.#renew(current));
+    const stopRenewing = this.#keepRenewing(() => current);
     try {
       // A newer release may have begun it.
       if (code === undefined) return;
@@ -341,6 +342,16 @@ export class JobRunner {
       }
       await clock.sleep(pauseMs, job.signal).catch(() => {});
     }
+  }
+
+  /** One renewal at a time: on a node that is far from the record, they would overlap and fail each other. */
+  #keepRenewing(runNow: () => JobRun): Cancel {
+    let renewal: Promise<void> | undefined;
+    return this.#options.runtime.clock.every(renewMs, () => {
+      renewal ??= this.#renew(runNow()).finally(() => {
+        renewal = undefined;
+      });
+    });
   }
 
   /** Extends the lease, records the progress, and hears what is asked of the job. */

@@ -1,3 +1,4 @@
+import type { Eventual } from "#base/and-then.ts";
 import { showTimestamp, type Timestamp } from "#base/hlc.ts";
 import type { CatalogSource } from "#catalog/catalog-source.ts";
 import type { TableDescriptor } from "#catalog/descriptor.ts";
@@ -171,9 +172,10 @@ export class BackgroundWork implements StatementPlace {
     }
   }
 
-  /** Changes the catalog, in as many attempts as it takes. */
+  /** Changes the catalog, in as many attempts as it takes. `endJob` runs in the same transaction, when that waits for nobody else any more. */
   async changeCatalog(
-    change: (catalog: TransactionCatalog, transaction: KvTransaction) => Promise<void>,
+    change: (catalog: TransactionCatalog, transaction: KvTransaction) => Eventual<void>,
+    endJob?: (transaction: KvTransaction, nowMs: number) => Eventual<void>,
   ): Promise<void> {
     const { kv, runtime } = this.engine;
     await retryTransaction(
@@ -184,6 +186,7 @@ export class BackgroundWork implements StatementPlace {
         await catalog.reload();
         await change(catalog, transaction);
         await catalog.publish({ timeoutMs: 0, signal: this.signal });
+        await endJob?.(transaction, runtime.clock.wallMs());
       },
       this.#options,
     );

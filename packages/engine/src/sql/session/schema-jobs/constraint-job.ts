@@ -63,10 +63,12 @@ export class ConstraintJob implements JobKind {
       while (await work.inTurn(() => checkPiece(checking), { onlyReads: true })) {
         // Until all rows were looked at.
       }
-      await work.changeCatalog(async (catalog, transaction) => {
-        catalog.putTable(withChecked(requireTable(catalog.snapshot, target), target.constraint));
-        await job.succeed(transaction, engine.runtime.clock.wallMs());
-      });
+      await work.changeCatalog(
+        (catalog) => {
+          catalog.putTable(withChecked(requireTable(catalog.snapshot, target), target.constraint));
+        },
+        (transaction, nowMs) => job.succeed(transaction, nowMs),
+      );
     } finally {
       await work.close();
     }
@@ -77,12 +79,14 @@ export class ConstraintJob implements JobKind {
     const { tableId, constraint } = job.record.target as ConstraintTarget;
     const work = new BackgroundWork(engine, job);
     try {
-      await work.changeCatalog(async (catalog, transaction) => {
-        const table = catalog.snapshot.findTableById(tableId);
-        const changed = table && withoutUnchecked(table, constraint);
-        if (changed !== undefined && changed !== table) catalog.putTable(changed);
-        await job.fail(transaction, engine.runtime.clock.wallMs(), error);
-      });
+      await work.changeCatalog(
+        (catalog) => {
+          const table = catalog.snapshot.findTableById(tableId);
+          const changed = table && withoutUnchecked(table, constraint);
+          if (changed !== undefined && changed !== table) catalog.putTable(changed);
+        },
+        (transaction, nowMs) => job.fail(transaction, nowMs, error),
+      );
     } finally {
       await work.close();
     }

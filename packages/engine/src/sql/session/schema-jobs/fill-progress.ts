@@ -81,14 +81,17 @@ export class FillProgress {
     placeIn: (snapshot: CatalogSnapshot) => Place,
     change: (work: WorkTransaction, place: Place) => Eventual<"over" | "goesOn">,
   ): Promise<Published> {
-    const { clock } = this.#work.engine.runtime;
     let outcome: Published = "incomplete";
-    await this.#work.changeCatalog(async (catalog, transaction) => {
-      const place = placeIn(catalog.snapshot);
-      const isValid = this.#checkpointOf(place)?.next === null;
-      outcome = isValid ? await change({ catalog, transaction }, place) : "incomplete";
-      if (outcome === "over") await this.#job.succeed(transaction, clock.wallMs());
-    });
+    await this.#work.changeCatalog(
+      async (catalog, transaction) => {
+        const place = placeIn(catalog.snapshot);
+        const isValid = this.#checkpointOf(place)?.next === null;
+        outcome = isValid ? await change({ catalog, transaction }, place) : "incomplete";
+      },
+      async (transaction, nowMs) => {
+        if (outcome === "over") await this.#job.succeed(transaction, nowMs);
+      },
+    );
     return outcome;
   }
 

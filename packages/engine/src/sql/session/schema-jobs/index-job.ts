@@ -44,14 +44,16 @@ export class IndexJob implements JobKind {
     const engine = this.#engine();
     const work = new BackgroundWork(engine, job);
     try {
-      await work.changeCatalog(async (catalog, transaction) => {
-        const found = findTarget(catalog.snapshot, job.record.target as IndexTarget);
-        if (found?.index.isBuilding === true) {
-          catalog.putTable(withoutIndex(found.table, found.index.id));
-          catalog.addGarbage(found.table.id, found.index.id);
-        }
-        await job.fail(transaction, engine.runtime.clock.wallMs(), error);
-      });
+      await work.changeCatalog(
+        (catalog) => {
+          const found = findTarget(catalog.snapshot, job.record.target as IndexTarget);
+          if (found?.index.isBuilding === true) {
+            catalog.putTable(withoutIndex(found.table, found.index.id));
+            catalog.addGarbage(found.table.id, found.index.id);
+          }
+        },
+        (transaction, nowMs) => job.fail(transaction, nowMs, error),
+      );
       engine.garbageLeft();
     } finally {
       await work.close();

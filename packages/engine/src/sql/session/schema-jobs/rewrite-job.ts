@@ -59,11 +59,13 @@ export class RewriteJob implements JobKind {
     const { tableId } = job.record.target as SchemaTarget;
     const work = new BackgroundWork(engine, job);
     try {
-      await work.changeCatalog(async (catalog, transaction) => {
-        const table = catalog.snapshot.findTableById(tableId);
-        if (table !== undefined && hasSuccessor(table)) giveUpSuccessor(table, catalog);
-        await job.fail(transaction, engine.runtime.clock.wallMs(), error);
-      });
+      await work.changeCatalog(
+        (catalog) => {
+          const table = catalog.snapshot.findTableById(tableId);
+          if (table !== undefined && hasSuccessor(table)) giveUpSuccessor(table, catalog);
+        },
+        (transaction, nowMs) => job.fail(transaction, nowMs, error),
+      );
       engine.garbageLeft();
     } finally {
       await work.close();
