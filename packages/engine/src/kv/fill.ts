@@ -2,7 +2,7 @@ import { assert } from "#base/assert.ts";
 import { isBefore } from "#base/hlc.ts";
 import type { Span } from "#base/ids.ts";
 import type { EncodedWrites } from "#range/encoded-writes.ts";
-import { commitTagBytes } from "#range/range-requests.ts";
+import { commitTagBytes, promiseMsMax } from "#range/range-requests.ts";
 import type { FillOptions, FillOutcome, QuietSpan } from "./api.ts";
 import type { TransactionNode } from "./commit-plan.ts";
 import type { Moved } from "./router.ts";
@@ -10,6 +10,8 @@ import { isMoved, overRanges, partsOfWrites, type RangePart } from "./over-range
 
 /** Pause when a promise or somebody's lock stands in the way. */
 const pauseMs = 20;
+/** So many promises in a row that run out on the way are no accident. */
+const lateCountToWarn = 20;
 
 /** See KvClient. */
 export async function fill(
@@ -37,7 +39,7 @@ async function fillInOneRange(
   assert(writes !== undefined, "nothing to fill");
   const within = writes.run.span;
   const tag = runtime.random.bytes(commitTagBytes);
-  for (;;) {
+  for (let lateCount = 0; ;) {
     const { changedAt, until } = await lastingPromise(node, unchanged.span, signal);
     if (isBefore(unchanged.at, changedAt)) return { kind: "changed" };
     const request = { kind: "fill", tag, since, writes, notAfter: until, label } as const;
@@ -49,6 +51,15 @@ async function fillInOneRange(
       case "keyExists":
         return answer;
       case "tooLate":
+        if (++lateCount === lateCountToWarn) {
+          runtime.log.warn(
+            "a schema change gets no further: a leaseholder is too far away or too slow",
+            {
+              range: location.descriptor.rangeId,
+              roundTripMsMax: promiseMsMax,
+            },
+          );
+        }
         break;
       case "blocked":
         await runtime.clock.sleep(pauseMs, signal);

@@ -186,7 +186,8 @@ export class QuietSpans {
   }
 
   async #ask(span: Span): Promise<QuietSpan | undefined> {
-    const until = addMs(this.#hlc.present, promiseMsMax);
+    // The leaseholder grants `promiseMsMax` from when it is asked. None of that is to be lost on the way there.
+    const until = addMs(this.#hlc.present, 2 * promiseMsMax);
     const answer = await this.#router.execute(
       span.start,
       { kind: "promise", span, until },
