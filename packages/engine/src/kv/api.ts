@@ -54,6 +54,8 @@ export interface KvClient {
    * the newest time at which its own replicas serve all ranges that have lost their majority.
    */
   newestWithoutMajority(key: Uint8Array): Timestamp | undefined;
+  /** How long a large write may be on its way between nodes. Smaller writes would save none of that. */
+  readonly writeTravelMs: number;
   /** This node's hybrid clock, for timestamps that clients may pass on. */
   now(): Timestamp;
   /**

@@ -7,7 +7,7 @@ const fastMs = 40;
 const slowMs = 150;
 const shareMin = 1 / 16;
 /** One to the leaseholder, one for consensus, and two for the clean-up of earlier transactions that it may wait behind. */
-const roundTripsPerBatch = 4;
+export const roundTripsPerBatch = 4;
 
 /**
  * The size of write requests to one node: the knobs' limits, or less while the node is slow. A slow or failed

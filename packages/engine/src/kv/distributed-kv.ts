@@ -20,6 +20,7 @@ import type {
   WrittenKeysOptions,
   WrittenPart,
 } from "./api.ts";
+import { roundTripsPerBatch } from "./batch-size.ts";
 import { ClockPoll } from "./clock-poll.ts";
 import type { TransactionNode } from "./commit-plan.ts";
 import { Dispatcher } from "./dispatcher.ts";
@@ -67,6 +68,7 @@ export class DistributedKv implements KvClient {
   /** Row locks, as operators see them. */
   readonly locks: LockReader;
   readonly #hlc: HlcClock;
+  readonly #clocks: DistributedKvOptions["liveness"]["clocks"];
   readonly #router: Router;
   readonly #resolver: IntentResolver;
   readonly #promises: QuietSpans;
@@ -81,6 +83,7 @@ export class DistributedKv implements KvClient {
     const { runtime, hlc, calls, stores, directory, knobs } = options;
     const self = stores.nodeId;
     this.#hlc = hlc;
+    this.#clocks = options.liveness.clocks;
     this.#groupCommit = stores.groupCommit;
     this.targets = new Targets({ ...options, self, heartbeats: options.liveness });
     this.retries = new RetryGovernor(runtime, knobs);
@@ -167,6 +170,10 @@ export class DistributedKv implements KvClient {
       this.#resolver.clearStale(intents, within);
     });
     this.systemRecords = systemRecordsOver(runtime, this);
+  }
+
+  get writeTravelMs(): number {
+    return roundTripsPerBatch * this.#clocks.farthestRoundTripMs;
   }
 
   begin(options: BeginOptions = {}): KvTransaction {

@@ -58,6 +58,8 @@ export class MemoryKv implements KvClient, SharedMemory {
 
   groupCommitsWhile(): void {}
 
+  readonly writeTravelMs = 0;
+
   now(): Timestamp {
     return { wallMs: this.sequence, logical: 0 };
   }

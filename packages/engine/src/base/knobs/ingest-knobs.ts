@@ -51,7 +51,7 @@ export const ingestKnobs = {
     maximum: 600_000,
     unit: "ms",
     isLive: true,
-    help: "The chunk after one that took longer is half as large.",
+    help: "The chunk after one that took longer is half as large. For both limits, four round trips to the farthest node do not count.",
   }),
   bulkBatchEntriesMax: integerKnob({
     variable: "HOLO_FUSION_DML_BULK_RPC_MAX_BATCH_ENTRIES",

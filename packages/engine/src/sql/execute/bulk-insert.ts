@@ -2,6 +2,7 @@ import { andThen, type Eventual } from "#base/and-then.ts";
 import { assert } from "#base/assert.ts";
 import { isSqlError } from "#base/errors.ts";
 import type { KnobValues } from "#base/knobs.ts";
+import type { KvClient } from "#kv/api.ts";
 import { chunkLengthBesideOthers, restMsAfterChunk } from "#kv/giving-way.ts";
 import type { Clock } from "#runtime/ports.ts";
 import type { Row } from "#sql/types/datum.ts";
@@ -28,6 +29,7 @@ const keptRequests = 2;
 
 export interface BulkInsertOptions {
   readonly clock: Clock;
+  readonly kv: Pick<KvClient, "writeTravelMs">;
   readonly knobs: Pick<
     KnobValues,
     | "bulkChunkRowsInitial"
@@ -216,24 +218,25 @@ export class BulkInsert {
   }
 
   async #lay(run: StatementRun, chunk: Chunk): Promise<void> {
-    const { clock } = this.#options;
+    const { clock, kv } = this.#options;
     const { rowCount, bytes } = chunk;
     const isFull = rowCount >= this.#size.rows;
     const startMs = clock.monotonicMs();
     const keyCount = await chunk.lay();
     // How long a small one takes says nothing about large ones.
-    if (isFull && 2 * keyCount >= rowCount) this.#size.observed(clock.monotonicMs() - startMs);
+    if (isFull && 2 * keyCount >= rowCount)
+      this.#size.observed(clock.monotonicMs() - startMs, kv.writeTravelMs);
     this.#job?.laid(rowCount, bytes);
     run.memory.shrink(bytes);
   }
 
   async #layHeld(run: StatementRun, { writes, violation }: HeldPart): Promise<void> {
-    const { clock } = this.#options;
+    const { clock, kv } = this.#options;
     const isFull = writes.length >= this.#size.rows;
     const startMs = clock.monotonicMs();
     const written = await run.transaction.writeAhead([writes]);
     if (written.kind === "keyExists") throw violation(written.key);
-    if (isFull) this.#size.observed(clock.monotonicMs() - startMs);
+    if (isFull) this.#size.observed(clock.monotonicMs() - startMs, kv.writeTravelMs);
   }
 
   async #allLaid(): Promise<void> {

@@ -27,11 +27,12 @@ export class ChunkSize {
     return Math.max(bulkChunkRowsMin, Math.min(bulkChunkRowsMax, this.#rows));
   }
 
-  /** Call it when a full chunk has been written, `tookMs` after it was sent. */
-  observed(tookMs: number): void {
+  /** Call it when a full chunk has been written, `tookMs` after it was sent. Its time on the way does not count. */
+  observed(tookMs: number, travelMs = 0): void {
     const { bulkChunkLowLatencyMs, bulkChunkHighLatencyMs } = this.#knobs;
     const { rows } = this;
-    if (tookMs > bulkChunkHighLatencyMs) this.#rows = Math.floor(rows / 2);
-    else if (tookMs <= bulkChunkLowLatencyMs) this.#rows = rows + Math.max(1, rows >> 2);
+    const workedMs = tookMs - travelMs;
+    if (workedMs > bulkChunkHighLatencyMs) this.#rows = Math.floor(rows / 2);
+    else if (workedMs <= bulkChunkLowLatencyMs) this.#rows = rows + Math.max(1, rows >> 2);
   }
 }

@@ -67,6 +67,7 @@ function mortal(kv: MemoryKv, commits: number): KvClient {
     },
     promiseOn: () => undefined,
     sawChange: () => undefined,
+    writeTravelMs: 0,
     withholdPromises: () => Promise.resolve(),
     newestWithoutMajority: () => undefined,
     writtenKeys: (span, options) => kv.writtenKeys(span, options),

@@ -252,9 +252,10 @@ function requireSameTables({ tables }: PlannedQuery, snapshot: CatalogSnapshot):
 }
 
 function newBulkInsert(state: SessionState): BulkInsert {
-  const { runtime, knobs, ingestJobs, admission } = state.engine;
+  const { runtime, kv, knobs, ingestJobs, admission } = state.engine;
   return new BulkInsert({
     clock: runtime.clock,
+    kv,
     knobs,
     isBusy: () => admission.isBusy(),
     begin: (table) => {

@@ -214,7 +214,7 @@ export class SequenceBlocks {
       increment: BigInt(sequence.increment),
       count: result.block.count,
       wanted,
-      takenAtMs: nowMs,
+      takenAtMs: runtime.clock.monotonicMs(),
       restarts: sequence.restarts,
     });
   }

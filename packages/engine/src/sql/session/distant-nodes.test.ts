@@ -40,3 +40,10 @@ test("an index is filled where three trips outlast a promise on the catalog", as
   const run = await open(150);
   expect(await run("BEGIN; CREATE INDEX ON t (x); COMMIT")).toContain("COMMIT");
 });
+
+test("distance does not make the chunks of a load smaller", async () => {
+  const run = await open(100);
+  await run("CREATE TABLE loaded (id int PRIMARY KEY)");
+  // In the smallest chunks, it would take half a minute.
+  expect(await run("INSERT INTO loaded SELECT generate_series(1, 70000)")).toBe("INSERT 0 70000");
+});
