@@ -68,7 +68,7 @@ export const upgradeCommand: ListCommand = {
     "release",
     "forget --to <version>",
   ],
-  operands: ["what"],
+  operands: ["subcommand"],
   flags: {
     agent: "many",
     file: "one",
@@ -92,7 +92,7 @@ hold     stops a running upgrade: no agent begins a step, and each brings its ow
 forget   removes a release that no node runs.`,
   isAction: false,
   async answer(api, flags, doors) {
-    const what = flags.requireText("what");
+    const what = flags.requireText("subcommand");
     const answer = ownEntry(answers, what);
     if (answer === undefined) {
       const known = Object.keys(answers).join(", ");
