@@ -192,6 +192,7 @@ test("pause holds every agent; the other orders need an upgrade that is under wa
 
 test("wrong words are told before anybody is asked", async () => {
   expect(await run("upgrade fly")).toMatchObject({ code: 2, asked: [] });
+  expect((await run("upgrade")).error).toContain("the subcommand is missing");
   const aimless = await run("upgrade plan");
   expect(aimless.code).toBe(2);
   expect(aimless.error).toContain("--to is missing");

@@ -9,6 +9,9 @@ export interface RetryLimits {
   readonly backoffMsMax: number;
 }
 
+/** An attempt may wait through a failover, and so use up the time by itself. Its conflict says nothing of the next one. */
+const attemptsMin = 3;
+
 export const defaultRetryLimits: RetryLimits = {
   attemptsMax: 10,
   elapsedMsMax: 5_000,
@@ -46,7 +49,8 @@ export async function retryTransaction<Result>(
     } catch (error) {
       if (!transaction.isFinished) transaction.rollback();
       const elapsedMs = runtime.clock.monotonicMs() - startMs;
-      const isSpent = attempt >= limits.attemptsMax || elapsedMs >= limits.elapsedMsMax;
+      const isLate = attempt >= attemptsMin && elapsedMs >= limits.elapsedMsMax;
+      const isSpent = attempt >= limits.attemptsMax || isLate;
       if (isSpent || !mayRetryTransaction(error)) throw error;
     }
     await runtime.clock.sleep(backoffMs(runtime, limits, attempt), options.signal);
