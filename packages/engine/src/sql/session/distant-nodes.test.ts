@@ -1,4 +1,4 @@
-import { expect, test } from "vitest";
+import { expect, test, vi } from "vitest";
 import { calmLink } from "#runtime/sim/sim-network.ts";
 import { openTwinTables } from "#testing/twin-tables.ts";
 
@@ -39,6 +39,16 @@ test.each([
 test("an index is filled where three trips outlast a promise on the catalog", async () => {
   const run = await open(150);
   expect(await run("BEGIN; CREATE INDEX ON t (x); COMMIT")).toContain("COMMIT");
+});
+
+test("beyond the longest round trip, a fill says why it gets no further, and can be ended", async () => {
+  const { cluster, time, connect } = await openTwinTables(1);
+  const session = await connect(2);
+  const warn = vi.spyOn(cluster.node(2).running.runtime.log, "warn");
+  cluster.network.setFaults({ ...calmLink, delayMsMin: 210, delayMsMax: 210 });
+  await time.run(session("SET statement_timeout = '40s'"));
+  expect(await time.run(session("BEGIN; CREATE INDEX ON t (x)"))).toContain("57014");
+  expect(warn.mock.calls.join()).toContain("a schema change gets no further");
 });
 
 test("distance does not make the chunks of a load smaller", async () => {
