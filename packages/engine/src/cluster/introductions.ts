@@ -162,6 +162,10 @@ export class Introductions implements Network {
     return this.#options.network.hasAddress(node);
   }
 
+  sinceCongestionMs(node: NodeId): number {
+    return this.#options.network.sinceCongestionMs(node);
+  }
+
   onPeerState(handler: (node: NodeId, state: "connected" | "disconnected") => void): Cancel {
     return this.#options.network.onPeerState(handler);
   }

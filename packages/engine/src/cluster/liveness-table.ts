@@ -5,6 +5,7 @@ import type { NodeId } from "#base/ids.ts";
 import type { HlcClock } from "#range/hlc-clock.ts";
 import type { ReceivedSupport, StoreLiveness } from "#range/store-liveness.ts";
 import type { Coordinator, CoordinatorFate } from "#range/transaction-id.ts";
+import { isCongested } from "#runtime/congestion.ts";
 import type { Cancel, Network, Runtime } from "#runtime/ports.ts";
 import { Pulse } from "#runtime/pulse.ts";
 import type { LivenessState } from "./cluster-view.ts";
@@ -76,6 +77,8 @@ interface Peer {
   unansweringCount: number;
   heardAtMonotonicMs: number;
   heardAtWallMs: number;
+  /** When it last reported a congestion, by the monotonic clock. */
+  congestedAtMs: number;
   report: NodeReport | undefined;
   /** A heartbeat that will be answered together with our own next one. */
   owed: { readonly sentAtMs: number; readonly heardAtMs: number } | undefined;
@@ -266,6 +269,23 @@ export class LivenessTable implements StoreLiveness {
     return this.#runtime.clock.monotonicMs() - Math.max(heardAtMs, this.#openedAtMonotonicMs);
   }
 
+  sinceCongestionMs(node: NodeId): number {
+    const network = this.#network;
+    if (node !== network.self) {
+      const reportedAtMs = this.#peers.get(node)?.congestedAtMs ?? -Infinity;
+      const reportAgeMs = this.#runtime.clock.monotonicMs() - reportedAtMs;
+      return Math.min(reportAgeMs, network.sinceCongestionMs(node));
+    }
+    let sinceMs = Infinity;
+    for (const peer of this.#recipients)
+      sinceMs = Math.min(sinceMs, network.sinceCongestionMs(peer));
+    return sinceMs;
+  }
+
+  isCongestedTo(node: NodeId): boolean {
+    return isCongested(this.#network.sinceCongestionMs(node));
+  }
+
   life(node: NodeId): PeerLife {
     const peer = this.#peers.get(node);
     if (peer === undefined || peer.heardAtWallMs === 0) {
@@ -387,6 +407,7 @@ export class LivenessTable implements StoreLiveness {
     peer.unansweringCount++;
     const wasHealth = peer.report?.health;
     peer.report = frame.report;
+    if (frame.report.isCongested) peer.congestedAtMs = peer.heardAtMonotonicMs;
     if (frame.report.diskUsedFraction >= 1) this.fullPeers.add(from);
     else this.fullPeers.delete(from);
     if (wasHealth !== frame.report.health) this.#announce();
@@ -500,6 +521,8 @@ export class LivenessTable implements StoreLiveness {
 
   #sendHeartbeat(to: NodeId): void {
     const clock = this.#hlc.now();
+    const report = this.#report();
+    const isQueueing = isCongested(this.sinceCongestionMs(this.#network.self));
     this.#network.send(
       to,
       "liveness",
@@ -509,7 +532,7 @@ export class LivenessTable implements StoreLiveness {
         clock,
         until: addMs(clock, supportMs),
         sentAtMs: this.#runtime.clock.monotonicMs(),
-        report: this.#report(),
+        report: isQueueing ? { ...report, isCongested: true } : report,
       }),
     );
     const peer = this.#peers.get(to);
@@ -529,6 +552,7 @@ export class LivenessTable implements StoreLiveness {
         unansweringCount: 0,
         heardAtMonotonicMs: 0,
         heardAtWallMs: 0,
+        congestedAtMs: -Infinity,
         report: undefined,
         owed: undefined,
       };

@@ -27,8 +27,10 @@ export interface NodeReport extends NodeFigures {
   readonly replicaCount: number;
   /** Served as a leaseholder, over the last few seconds. */
   readonly requestsPerSecond: number;
-  /** See Store. It ends the heartbeat, so earlier releases, which do not send it, ignore it. */
+  /** See Store. It and what follows end the heartbeat, so earlier releases, which do not send them, ignore them. */
   readonly overdueBytes?: number;
+  /** The way from the node to one of its peers is congested. */
+  readonly isCongested?: true;
 }
 
 export function writeNodeReport(writer: ByteWriter, report: NodeReport): void {
@@ -44,7 +46,9 @@ export function writeNodeReport(writer: ByteWriter, report: NodeReport): void {
     .varint(report.replicaCount)
     .f64(report.diskUsedFraction)
     .f64(report.requestsPerSecond);
-  if (report.overdueBytes !== undefined) writer.varint(Math.round(report.overdueBytes));
+  if (report.overdueBytes === undefined && report.isCongested === undefined) return;
+  writer.varint(Math.round(report.overdueBytes ?? 0));
+  if (report.isCongested) writer.boolean(true);
 }
 
 export function readNodeReport(reader: ByteReader): NodeReport {
@@ -63,5 +67,6 @@ export function readNodeReport(reader: ByteReader): NodeReport {
     diskUsedFraction: reader.f64(),
     requestsPerSecond: reader.f64(),
     ...(reader.remaining > 0 && { overdueBytes: reader.varint() }),
+    ...(reader.remaining > 0 && reader.boolean() && { isCongested: true }),
   };
 }

@@ -4,6 +4,7 @@ import { addMs, laterTimestamp, zeroTimestamp, type Timestamp } from "#base/hlc.
 import { isSystemKey } from "#base/keys.ts";
 import type { TransactionMeta, TransactionOutcome } from "#range/range-requests.ts";
 import { withNewAttempt } from "#range/transaction-id.ts";
+import { isCongested } from "#runtime/congestion.ts";
 import {
   lockBlocked,
   type CommitPlan,
@@ -21,7 +22,10 @@ import type { WriteAhead } from "./write-ahead.ts";
 /** How long a transaction may take from its first intent to its record. */
 const expirationMs = 5_000;
 const expirationMsPerWrite = 0.2;
-/** Slow nodes get a sixteenth of the writes in each request. A commit of many that runs out of time there is tried once more, with this much. */
+/**
+ * Slow nodes get a sixteenth of the writes in each request. A commit of many that runs out of time there is tried once more, with this much.
+ * In a congestion, a commit of any size gets the most.
+ */
 const slowNodes = { writesMin: 1_000, msPerWrite: 4, msMax: 60_000 } as const;
 /** At worst, each takes a request of its own. */
 const expirationMsPerExpectation = 1;
@@ -39,7 +43,7 @@ export async function commitAcrossRanges(
   const { targets, knobs } = node;
   const writeCount = plan.writes.length;
   let { id } = plan;
-  let extraMs = 0;
+  let extraMs = isCongested(targets.sinceCongestionMs) ? slowNodes.msMax : 0;
   let vainYields = 0;
   for (;;) {
     const intents = new IntentWriter(node, {
@@ -49,6 +53,7 @@ export async function commitAcrossRanges(
       depth: () => knobs.writePipelineDepth,
       lockPatienceMs: 0,
     });
+    const startMs = node.runtime.clock.monotonicMs();
     const allowedMs =
       expirationMs +
       extraMs +
@@ -68,8 +73,14 @@ export async function commitAcrossRanges(
       last: transaction,
     });
     const result = await attempt.run();
+    const getsMoreTime = result.kind === "expired" && extraMs === 0;
     if (result.kind === "blocked") await lockBlocked(plan, result.keys);
-    else if (result.kind === "expired" && extraMs === 0 && writeCount >= slowNodes.writesMin) {
+    else if (
+      getsMoreTime &&
+      targets.sinceCongestionMs < node.runtime.clock.monotonicMs() - startMs
+    ) {
+      extraMs = slowNodes.msMax;
+    } else if (getsMoreTime && writeCount >= slowNodes.writesMin) {
       extraMs = Math.min(slowNodes.msMax, slowNodes.msPerWrite * writeCount);
     } else if (!attempt.hasYieldedInVain || vainYields++ >= vainYieldsMax) return result;
     id = withNewAttempt(id);

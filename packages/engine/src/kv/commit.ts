@@ -5,9 +5,10 @@ import type { Span } from "#base/ids.ts";
 import { catalogSpan } from "#base/keys.ts";
 import { containsKey, containsSpan, holdsAll, holdsEnds } from "#base/spans.ts";
 import type { PagedWrites } from "#range/paged-writes.ts";
-import type { CommitWrite } from "#range/range-requests.ts";
+import { promiseMsMax, type CommitWrite } from "#range/range-requests.ts";
 import type { IntentsResponse } from "#range/range-responses.ts";
 import { labelOfWriter } from "#range/writer-labels.ts";
+import { shortFrameBytesMax } from "#runtime/frame-limit.ts";
 import { commitAcrossRanges } from "./commit-across-ranges.ts";
 import { commitAtAnchor } from "./commit-at-anchor.ts";
 import type { CommitDependencies } from "./commit-dependencies.ts";
@@ -71,13 +72,26 @@ export async function commitTransaction(
     const result = await commitInOneRange(node, current);
     if (result.kind === "pushed") break;
     if (result.kind === "tooLate") {
-      if (renewals++ >= renewalsMax) break;
+      if (renewals++ >= renewalsMax || outlastsPromises(node, current)) break;
       current = { ...current, ...(await current.renewBasis()) };
     } else if (result.kind !== "moved") return result;
   }
   const result =
     (await commitAmongNeighbours(node, current)) ?? (await commitAtAnchor(node, current));
   return result ?? commitAcrossRanges(node, current);
+}
+
+/** Call it when a commit was too late. Long writes that have missed their promise by more than one can last would only travel in vain again. */
+function outlastsPromises(
+  { hlc, router }: TransactionNode,
+  { guard, writes }: CommitPlan,
+): boolean {
+  if (guard === undefined || hlc.present.wallMs - guard.until.wallMs <= promiseMsMax) return false;
+  const location = router.find(firstWrite(writes).key);
+  if (location === undefined || router.isHere(location)) return false;
+  let bytes = 0;
+  for (const { key, value } of writes) bytes += key.length + (value?.length ?? 0);
+  return bytes > shortFrameBytesMax;
 }
 
 /**

@@ -10,6 +10,7 @@ import type {
 } from "#range/range-requests.ts";
 import type { RangeResponse } from "#range/range-responses.ts";
 import { clockOffsetMsMax, type HlcClock } from "#range/hlc-clock.ts";
+import { shortFrameBytesMax } from "#runtime/frame-limit.ts";
 import type { Runtime } from "#runtime/ports.ts";
 import type { StatementTrace } from "./api.ts";
 import { writesBytes } from "./request-codec.ts";
@@ -91,6 +92,11 @@ export class Dispatcher {
     this.#options.targets.of(node).figures.nonRetryableFailures++;
   }
 
+  /** See TargetNode. */
+  excusedMs(node: NodeId, tookMs: number): number {
+    return this.#options.targets.of(node).excusedMs(tookMs);
+  }
+
   send(
     { descriptor }: RangeLocation,
     node: NodeId,
@@ -118,7 +124,12 @@ export class Dispatcher {
     const isEnd = request.kind === "end";
     const sent = isEnd ? { ...request, deadline: this.#deadline(attemptMs) } : request;
     const { trace, signal } = options;
-    const call = { timeoutMs: attemptMs, signal: isEnd ? undefined : signal, trace };
+    const call = {
+      timeoutMs: attemptMs,
+      patience: target,
+      signal: isEnd ? undefined : signal,
+      trace,
+    };
     try {
       return noted(target, await this.#options.calls.execute(to, sent, call));
     } catch (error) {
@@ -151,11 +162,15 @@ export class Dispatcher {
     let isCarriedOut = false;
     let hasFailed = true;
     try {
+      // It must arrive before its deadline, behind the writes that queue already.
+      const bytes =
+        size.bytes > shortFrameBytesMax && target.isCongested ? budget.bytes : size.bytes;
       const timeoutMs =
-        attemptMs + attemptMsPerWrite * size.rows + attemptMsPerKilobyte * (size.bytes / 1024);
+        attemptMs + attemptMsPerWrite * size.rows + attemptMsPerKilobyte * (bytes / 1024);
       const isRepeated = request.isRepeated || mayBeDone;
       const bounded = { ...request, isRepeated, deadline: this.#deadline(timeoutMs) };
-      const response = noted(target, await calls.execute(to, bounded, { timeoutMs, trace }));
+      const call = { timeoutMs, patience: target, trace };
+      const response = noted(target, await calls.execute(to, bounded, call));
       hasFailed = isFailure(response.kind);
       isCarriedOut = response.kind === "committed" || response.kind === "prewritten";
       return response;

@@ -12,6 +12,8 @@ import { isMoved, overRanges, partsOfWrites, type RangePart } from "./over-range
 const pauseMs = 20;
 /** So many promises in a row that run out on the way are no accident. */
 const lateCountToWarn = 20;
+/** A request that came too late is sent again in halves, which take less time on a thin link, down to this size. */
+const halvedBytesMin = 16 * 1024;
 
 /** See KvClient. */
 export async function fill(
@@ -37,20 +39,29 @@ async function fillInOneRange(
 ): Promise<FillOutcome | Moved> {
   const { router, resolver, runtime } = node;
   assert(writes !== undefined, "nothing to fill");
-  const within = writes.run.span;
-  const tag = runtime.random.bytes(commitTagBytes);
-  for (let lateCount = 0; ;) {
+  let tag = runtime.random.bytes(commitTagBytes);
+  let countMax = writes.length;
+  for (let lateCount = 0, from = 0; from < writes.length;) {
+    const piece =
+      countMax === writes.length
+        ? writes
+        : writes.slice(from, Math.min(from + countMax, writes.length));
+    const within = piece.run.span;
     const { changedAt, until } = await lastingPromise(node, unchanged.span, signal);
     if (isBefore(unchanged.at, changedAt)) return { kind: "changed" };
-    const request = { kind: "fill", tag, since, writes, notAfter: until, label } as const;
+    const request = { kind: "fill", tag, since, writes: piece, notAfter: until, label } as const;
     const answer = await router.execute(within.start, request, { signal, location });
     if (isMoved(answer)) return answer;
     switch (answer.kind) {
       case "committed":
-        return filled;
+        from += piece.length;
+        lateCount = 0;
+        if (from < writes.length) tag = runtime.random.bytes(commitTagBytes);
+        break;
       case "keyExists":
         return answer;
       case "tooLate":
+        if (piece.run.encodedBytes > halvedBytesMin) countMax = Math.ceil(piece.length / 2);
         if (++lateCount === lateCountToWarn) {
           runtime.log.warn(
             "a schema change gets no further: a leaseholder is too far away or too slow",
@@ -75,6 +86,7 @@ async function fillInOneRange(
         assert(false, `a fill was answered with ${answer.kind}`);
     }
   }
+  return filled;
 }
 
 /** A promise that the span does not change for some time yet. */

@@ -15,6 +15,7 @@ import type { RangeResponse } from "#range/range-responses.ts";
 import { describeClockError, type HlcClock } from "#range/hlc-clock.ts";
 import type { NodeReplicas } from "#range/node-replicas.ts";
 import { CallFailed, type CallOptions, type Calls, type RunningCall } from "#runtime/calls.ts";
+import { afterTimeout } from "#runtime/patience.ts";
 import type { Runtime } from "#runtime/ports.ts";
 import type { FurtherReads } from "./further-reads.ts";
 import { decodeRequest, encodeRequest } from "./request-codec.ts";
@@ -94,7 +95,7 @@ export class RangeCalls {
     if (to.node !== self) return this.#call(to, request, options);
     try {
       const response = stores.execute(to.rangeId, request, options.signal);
-      return response instanceof Promise ? this.#within(options.timeoutMs, response) : response;
+      return response instanceof Promise ? this.#within(options, response) : response;
     } catch (error) {
       return this.#broke(error);
     }
@@ -111,11 +112,11 @@ export class RangeCalls {
 
   /** A leaseholder that is cut off waits for its proposals for ever, but its own clients must not. */
   #within(
-    timeoutMs: number,
+    options: CallOptions,
     response: Promise<RangeResponse>,
   ): Promise<RangeResponse | CallProblem> {
     return new Promise((resolve, reject) => {
-      const cancel = this.#options.runtime.clock.after(timeoutMs, () => {
+      const cancel = afterTimeout(this.#options.runtime.clock, options, () => {
         resolve({ kind: "noAnswer" });
       });
       response

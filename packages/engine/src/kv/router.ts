@@ -210,6 +210,8 @@ export class Router {
       options.searchMs ?? (isAwaited ? Math.max(searchMsMin, retries.searchMs) : retries.searchMs);
     if (this.#answeredNow >= answersPerTurnMax) await this.makeRoom();
     const startMs = clock.monotonicMs();
+    /** Time in a congestion is no search for a leaseholder. */
+    let countsFromMs = startMs;
     let mayBeDone = false;
     /** When the router noticed that the statement had ended. */
     let overAtMs: number | undefined;
@@ -300,7 +302,11 @@ export class Router {
       } else if (isSilence(response) && vainAsks.hasAskedAll(location.descriptor)) {
         this.#finder.seekElsewhere(location);
       }
-      if (searchTime.refused(startMs, nowMs) > searchMs && (hasFailed || !isLedOn)) {
+      countsFromMs = Math.max(
+        countsFromMs,
+        startMs + dispatcher.excusedMs(target, nowMs - startMs),
+      );
+      if (searchTime.refused(countsFromMs, nowMs) > searchMs && (hasFailed || !isLedOn)) {
         const hint = this.#hintFor(rangeId, request);
         const problem = unavailable(`range ${rangeId}`, lastProblem, searchMs, hint);
         throw withoutAnswer(request, mayBeDone, problem);

@@ -3,6 +3,8 @@ import type { NodeId } from "#base/ids.ts";
 import type { KnobValues } from "#base/knobs.ts";
 import { BreakerRecord } from "#range/breaker-record.ts";
 import type { CallFailed, Calls } from "#runtime/calls.ts";
+import { isCongested } from "#runtime/congestion.ts";
+import type { Patience } from "#runtime/patience.ts";
 import type { Runtime } from "#runtime/ports.ts";
 import { BatchSize } from "./batch-size.ts";
 import { Breaker, type BreakerState, type ProbeOutcome } from "./breaker.ts";
@@ -24,6 +26,8 @@ export type TargetKnobs = Pick<
 export interface HeartbeatAge {
   /** How long nothing has been heard from the node. */
   silentMs(node: NodeId): number;
+  /** See StoreLiveness. */
+  sinceCongestionMs(node: NodeId): number;
   readonly clocks: { readonly farthestRoundTripMs: number };
 }
 
@@ -43,6 +47,10 @@ const probeTimeoutMs = 1_000;
  * time.
  */
 const silenceMsMax = 1_250;
+/** What has left a queue may still lie in the buffers of sockets and routers, and then has to be answered. */
+const congestionGraceMs = 4_000;
+/** The longest that a congestion puts a request's time off. A lost request looks the same as one that queues. */
+const congestedMsMax = 120_000;
 /** A random delay, so that callers do not all probe a target at the same moment. */
 const probeJitterMs = 100;
 
@@ -71,8 +79,10 @@ export interface TargetFigures {
  * A target counts as unhealthy if several requests in a row get no answer or cannot be sent, or if requests
  * are under way and nothing at all is heard from it, not even heartbeats. Any answer, even an error, shows
  * that the node works.
+ *
+ * While its requests, answers or log entries queue for the network, a request does not time out. Sent again, it would only make the queue longer.
  */
-export class TargetNode {
+export class TargetNode implements Patience {
   readonly nodeId: NodeId;
   readonly budget: InflightBudget;
   readonly batchSize: BatchSize;
@@ -104,6 +114,21 @@ export class TargetNode {
 
   get state(): BreakerState {
     return this.#breaker.state;
+  }
+
+  get isCongested(): boolean {
+    return isCongested(this.#context.heartbeats.sinceCongestionMs(this.nodeId));
+  }
+
+  furtherMs(waitedMs: number): number {
+    const sinceMs = this.#context.heartbeats.sinceCongestionMs(this.nodeId);
+    return Math.min(congestionGraceMs - sinceMs, congestedMsMax - waitedMs);
+  }
+
+  /** How much of the time that a request has taken so far is put down to a congestion: all up to the end of the last one. */
+  excusedMs(tookMs: number): number {
+    const sinceMs = this.#context.heartbeats.sinceCongestionMs(this.nodeId);
+    return Math.max(0, Math.min(tookMs - sinceMs, congestedMsMax));
   }
 
   /** The breaker for operators, in their words. Times are from the wall clock. */

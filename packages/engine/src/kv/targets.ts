@@ -75,6 +75,16 @@ export class Targets {
     return target;
   }
 
+  /** How long ago the work of any target was last seen to wait for the network; see StoreLiveness. */
+  get sinceCongestionMs(): number {
+    const { heartbeats, self } = this.#options;
+    let sinceMs = heartbeats.sinceCongestionMs(self);
+    for (const node of this.#targets.keys()) {
+      sinceMs = Math.min(sinceMs, heartbeats.sinceCongestionMs(node));
+    }
+    return sinceMs;
+  }
+
   /** All members in the order of their numbers, whether or not they got any requests. */
   members(): readonly (TargetAddress & { readonly target: TargetNode })[] {
     return this.#options.members().map((member) => ({ ...member, target: this.of(member.nodeId) }));

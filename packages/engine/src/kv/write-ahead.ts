@@ -26,6 +26,8 @@ const renewPeriodMs = 2_000;
  */
 const patienceFactor = 4;
 const patienceMsMax = 60_000;
+/** After a congestion, the next one is expected for so long. A renewal or a part that it catches needs the whole limit. */
+const congestionExpectedMs = 60_000;
 /**
  * Time that a long row on the anchor key needs to arrive. Each renewal sends the row again, so renewals are rarer
  * then.
@@ -101,7 +103,7 @@ export class WriteAhead {
 
   /** The transaction with an expiration that no other part has. */
   nextPart(): TransactionMeta {
-    return this.#part(this.anchor.anchorKey, partMs);
+    return this.#part(this.anchor.anchorKey, partMs + this.#queuesMs);
   }
 
   /** Lays the writes of at least one group. Calls may overlap. */
@@ -137,7 +139,7 @@ export class WriteAhead {
     }
     // Send the anchor first and alone, so that it exists and is renewed however long the others take.
     this.#arrivesMs = Math.ceil(arrivalMsPerKilobyte * ((first.value?.length ?? 0) / 1024));
-    const anchor = this.#part(first.key, livesMs + this.#arrivesMs);
+    const anchor = this.#part(first.key, livesMs + this.#arrivesMs + this.#queuesMs);
     this.#anchor = anchor;
     const startMs = this.#node.runtime.clock.monotonicMs();
     this.#first = this.intents.lay({ transaction: () => anchor, groups: [[first]], readTimestamp });
@@ -180,6 +182,11 @@ export class WriteAhead {
     void this.settle().then(() => this.intents.clearUp(anchor, { kind: "aborted" }));
   }
 
+  /** How long a request may have to queue for the network. */
+  get #queuesMs(): number {
+    return this.#node.targets.sinceCongestionMs < congestionExpectedMs ? patienceMsMax : 0;
+  }
+
   /** A single quick request does not make up for a slow one. */
   #noteDuration(startMs: number): number {
     const tookMs = this.#node.runtime.clock.monotonicMs() - startMs;
@@ -212,7 +219,7 @@ export class WriteAhead {
     const anchor = this.#anchor;
     if (anchor === undefined) return;
     const patienceMs = Math.min(patienceMsMax, Math.ceil(patienceFactor * this.#tookMs));
-    const allowedMs = livesMs + this.#arrivesMs + patienceMs;
+    const allowedMs = livesMs + this.#arrivesMs + Math.max(patienceMs, this.#queuesMs);
     const transaction = { ...anchor, expiration: addMs(hlc.now(), allowedMs) };
     for (;;) {
       const answer = await router.execute(anchor.anchorKey, { kind: "renew", transaction });

@@ -15,6 +15,8 @@ export interface StoreSupport {
   givenTo(peer: PeerId): number;
   /** The epoch in which the peer's store supports this store, as far as we know; 0 when it does not. */
   receivedFrom(peer: PeerId): number;
+  /** True while messages to the peer or from it queue behind others. Its silence then says nothing about it. */
+  isDelayed?(peer: PeerId): boolean;
   /** False after a restart, while the store cannot know whom it supported before. */
   mayVote(): boolean;
   /** False while this replica could lead but not serve. It still votes for others. */

@@ -64,11 +64,11 @@ export function announceCommit(state: RaftState): void {
 
 /** Ongaro's thesis, 6.2: a leader that does not reach a quorum must not keep clients waiting. */
 function isBackedByQuorum(state: RaftState): boolean {
-  const { configuration, progress } = state;
-  if (!hasQuorum(configuration, (peer) => progress.get(peer)?.isActive === true)) return false;
-  return (
-    state.support === undefined || hasQuorum(configuration, (peer) => isSupportedBy(state, peer))
-  );
+  const { configuration, progress, support } = state;
+  const isThere = (peer: PeerId) =>
+    progress.get(peer)?.isActive === true || support?.isDelayed?.(peer) === true;
+  if (!hasQuorum(configuration, isThere)) return false;
+  return support === undefined || hasQuorum(configuration, (peer) => isSupportedBy(state, peer));
 }
 
 /** See StoreSupport. A leader that told another replica to take over has lost all support. */

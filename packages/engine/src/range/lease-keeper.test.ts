@@ -22,6 +22,7 @@ function twoVoters() {
     mayVote: () => !stores.restarted.has(nodeOf(1)),
     mayPeerVote: (node) => !stores.restarted.has(node),
     isLive: () => true,
+    sinceCongestionMs: () => Infinity,
   });
   for (const peer of [1, 2]) members.learn(peer, nodeOf(peer));
   const keeper = new LeaseKeeper(raft, members, { nodeId: nodeOf(1), hlc: { now: () => at(500) } });
@@ -134,6 +135,7 @@ test("a member whose node is unknown supports nobody, and is not waited for", ()
     mayVote: () => true,
     mayPeerVote: () => true,
     isLive: () => false,
+    sinceCongestionMs: () => Infinity,
   });
   const ask = () => [
     members.supportGivenTo(2),

@@ -1,9 +1,15 @@
 import type { NodeId, ReplicaId } from "#base/ids.ts";
+import { isCongested } from "#runtime/congestion.ts";
 import type { ReceivedSupport, StoreLiveness } from "./store-liveness.ts";
 
 export type MembersLiveness = Pick<
   StoreLiveness,
-  "supportGivenTo" | "supportReceivedFrom" | "mayVote" | "mayPeerVote" | "isLive"
+  | "supportGivenTo"
+  | "supportReceivedFrom"
+  | "mayVote"
+  | "mayPeerVote"
+  | "isLive"
+  | "sinceCongestionMs"
 >;
 
 /**
@@ -49,6 +55,12 @@ export class MemberNodes {
     if (member === this.#self) return this.#liveness.mayVote();
     const node = this.#nodes.get(member);
     return node !== undefined && this.#liveness.mayPeerVote(node);
+  }
+
+  /** Whether messages to the peer or from it queue behind others. */
+  isDelayed(peer: ReplicaId): boolean {
+    const node = this.#nodes.get(peer);
+    return node !== undefined && isCongested(this.#liveness.sinceCongestionMs(node));
   }
 
   /** Whether the peer's node is live or only late, so that it will soon be heard from. */

@@ -41,7 +41,7 @@ beforeEach(() => {
     {
       nodeId: 1,
       runtime: { clock: { wallMs: () => 100 } },
-      liveness: { isLive: (node) => node === 2 },
+      liveness: { isLive: (node) => node === 2, sinceCongestionMs: () => Infinity },
       knobs,
     },
   );

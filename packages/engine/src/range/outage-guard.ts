@@ -1,5 +1,6 @@
 import type { NodeId } from "#base/ids.ts";
 import type { KnobValues } from "#base/knobs.ts";
+import { isCongested } from "#runtime/congestion.ts";
 import type { Runtime } from "#runtime/ports.ts";
 import type { RangeRequest } from "./range-requests.ts";
 import type { RangeOutage, RangeResponse } from "./range-responses.ts";
@@ -11,7 +12,7 @@ import type { StoreLiveness } from "./store-liveness.ts";
 export interface OutageGuardNode {
   readonly nodeId: NodeId;
   readonly runtime: { readonly clock: Pick<Runtime["clock"], "wallMs"> };
-  readonly liveness: Pick<StoreLiveness, "isLive">;
+  readonly liveness: Pick<StoreLiveness, "isLive" | "sinceCongestionMs">;
   readonly knobs: Pick<KnobValues, "breakersEnabled">;
 }
 
@@ -56,7 +57,14 @@ export class OutageGuard {
 
   /** Call it once per tick. */
   tick(): void {
-    this.#breaker.tick(this.#progress, this.#node.runtime.clock.wallMs());
+    const { nodeId, liveness, runtime } = this.#node;
+    // A long entry, or one behind many others, is on its way for as long as the queue moves.
+    const isOnItsWay =
+      this.#replica.proposals.count > 0 &&
+      this.#replica.raft.role === "leader" &&
+      isCongested(liveness.sinceCongestionMs(nodeId));
+    if (isOnItsWay) this.#breaker.look(this.#progress, runtime.clock.wallMs());
+    else this.#breaker.tick(this.#progress, runtime.clock.wallMs());
   }
 
   /** Call it when something happened that may have ended the outage. */

@@ -112,6 +112,7 @@ export class Replica implements ServedReplica {
       support: {
         givenTo: (peer) => this.#members.supportGivenTo(peer),
         receivedFrom: (peer) => this.#members.supportReceivedFrom(peer)?.epoch ?? 0,
+        isDelayed: (peer) => this.#members.isDelayed(peer),
         mayVote: () => host.liveness.mayVote(),
         // A replica that cannot apply entries could not even apply its own lease.
         mayLead: () => !this.#applier.isHeld,

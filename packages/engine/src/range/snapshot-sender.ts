@@ -57,6 +57,7 @@ export function onChannel(network: Network, channel: "bulk"): Network {
       network.setAddress(node, address);
     },
     hasAddress: (node) => network.hasAddress(node),
+    sinceCongestionMs: (node) => network.sinceCongestionMs(node),
     onPeerState: (handler) => network.onPeerState(handler),
   };
 }

@@ -36,6 +36,13 @@ export interface StoreLiveness {
   readonly fullPeers: ReadonlySet<NodeId>;
   /** Whether the node was heard from recently enough to wait for it. */
   isLive(node: NodeId): boolean;
+  /**
+   * How long ago the node's work was last seen to wait for the network: frames from this node to it, or from it to any other. That
+   * covers requests, their answers and their replication. Infinity if it never was.
+   */
+  sinceCongestionMs(node: NodeId): number;
+  /** Whether the way from this node to that one is congested now. */
+  isCongestedTo(node: NodeId): boolean;
   fateOf(coordinator: Coordinator): CoordinatorFate;
   /** Called when this store no longer supports the peer's store. */
   onSupportWithdrawn(handler: (node: NodeId) => void): Cancel;

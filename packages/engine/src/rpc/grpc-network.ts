@@ -2,6 +2,7 @@ import { Metadata, status, type ServerDuplexStream } from "@grpc/grpc-js";
 import type { ClientTls } from "@holo-fusion/admin-api/transport";
 import { MalformedBytes } from "#base/byte-reader.ts";
 import { joined, type Pieces } from "#base/pieces.ts";
+import { isCongested } from "#runtime/congestion.ts";
 import type { Cancel, Network, NetworkChannel, Runtime } from "#runtime/ports.ts";
 import { FrameReceiver } from "./exchange-envelope.ts";
 import { laneNames, metadataKeys, PeerLink, takesParts } from "./peer-link.ts";
@@ -37,6 +38,15 @@ export class GrpcNetwork implements Network {
       for (const link of this.#links.values()) if (link.isConnected) count++;
       return count;
     });
+    runtime.metrics.observeGauge(
+      "peer_congested",
+      "Peers whose frames queue, because the network or the peer takes them too slowly",
+      () => {
+        let count = 0;
+        for (const link of this.#links.values()) if (isCongested(link.sinceCongestionMs)) count++;
+        return count;
+      },
+    );
     runtime.metrics.observeCounter(
       "peer_frames_dropped",
       "Frames dropped because a peer was behind or out of reach",
@@ -86,6 +96,10 @@ export class GrpcNetwork implements Network {
 
   hasAddress(node: number): boolean {
     return node === this.self || this.#links.has(node);
+  }
+
+  sinceCongestionMs(node: number): number {
+    return this.#links.get(node)?.sinceCongestionMs ?? Infinity;
   }
 
   onPeerState(handler: PeerStateHandler): Cancel {

@@ -11,7 +11,7 @@ const frame = (length: number) => ({ channel: "call" as const, bytes: Buffer.all
 
 /** A lane to a peer that takes nothing until it is let go, and the lengths of what it got then. */
 function behind() {
-  const lane = new PeerLane(windowBytes);
+  const lane = new PeerLane(windowBytes, { monotonicMs: () => 0 });
   const lengths: number[] = [];
   const waiting: (() => void)[] = [];
   let isBehind = true;
@@ -56,7 +56,8 @@ test("a frame that gRPC would end the stream over is refused, and the others go 
 /** A lane whose stream sends what it has in hand when a turn is taken. */
 function inTurns(takesParts = true) {
   const turns: (() => void)[] = [];
-  const lane = new PeerLane(16 * 2 ** 20);
+  const time = { nowMs: 0 };
+  const lane = new PeerLane(16 * 2 ** 20, { monotonicMs: () => time.nowMs });
   const messages: number[] = [];
   const got: { channel: NetworkChannel; bytes: Buffer }[] = [];
   const newStream = () => {
@@ -81,7 +82,7 @@ function inTurns(takesParts = true) {
     for (const onLeft of turns.splice(0)) onLeft();
     return messages.slice(before).reduce((sum, length) => sum + length, 0);
   };
-  return { lane, messages, got, send, turn, turns, newStream };
+  return { lane, messages, got, send, turn, turns, newStream, time };
 }
 
 const long = Buffer.alloc(15_000_000);
@@ -177,4 +178,30 @@ test("whatever is sent arrives once, in the order of its channel", async () => {
     }
   });
   await fc.assert(check, { seed: 7, numRuns: 30 });
+});
+
+test("a lane is congested while a lasting queue moves, and neither in a burst nor while the peer takes nothing", () => {
+  const { lane, send, turn, turns, time } = inTurns();
+  const drain = (turnMs: number): void => {
+    for (; turns.length > 0; turn()) time.nowMs += turnMs;
+  };
+  for (let burst = 0; burst < 3; burst++) {
+    send("raft", long);
+    lane.flush();
+    drain(10);
+  }
+  expect(lane.congestedAtMs).toBe(-Infinity);
+  send("raft", long);
+  lane.flush();
+  time.nowMs = 10_000;
+  send("raft", Buffer.of(1));
+  lane.flush();
+  expect(lane.congestedAtMs).toBe(-Infinity);
+  drain(100);
+  const { congestedAtMs } = lane;
+  expect(time.nowMs - congestedAtMs).toBeLessThanOrEqual(200);
+  time.nowMs += 10_000;
+  send("raft", Buffer.of(1));
+  lane.flush();
+  expect(lane.congestedAtMs).toBe(congestedAtMs);
 });

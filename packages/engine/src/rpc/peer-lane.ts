@@ -1,6 +1,7 @@
 import { piecesLength } from "#base/pieces.ts";
+import { queuedMsMin } from "#runtime/congestion.ts";
 import { frameBytesMax } from "#runtime/frame-limit.ts";
-import type { NetworkChannel } from "#runtime/ports.ts";
+import type { Clock, NetworkChannel } from "#runtime/ports.ts";
 import { encodeFrames, type OutgoingFrame } from "./exchange-envelope.ts";
 import { LongFrame } from "./long-frame.ts";
 import { MessageBuffers } from "./message-buffers.ts";
@@ -36,6 +37,7 @@ const inHandBytesMax = 2 * messageBytesTarget;
  */
 export class PeerLane {
   readonly #windowBytes: number;
+  readonly #clock: Pick<Clock, "monotonicMs">;
   #frames: OutgoingFrame[] = [];
   #queuedBytes = 0;
   /** Bytes of the frames that are long enough to go in parts. They have a window of their own. */
@@ -47,9 +49,14 @@ export class PeerLane {
   /** What the present stream has taken and not sent yet. */
   #inHand = { bytes: 0 };
   readonly #buffers = new MessageBuffers();
+  /** Since when the stream has had no room for all frames; undefined while it has. */
+  #queuedSinceMs: number | undefined;
   droppedCount = 0;
+  /** When the stream last took a message from a queue that had lasted long enough to be a congestion. */
+  congestedAtMs = -Infinity;
 
-  constructor(windowBytes: number) {
+  constructor(windowBytes: number, clock: Pick<Clock, "monotonicMs">) {
+    this.#clock = clock;
     this.#windowBytes = windowBytes;
   }
 
@@ -79,6 +86,7 @@ export class PeerLane {
     this.#long = undefined;
     this.#queuedBytes = 0;
     this.#longBytes = 0;
+    this.#queuedSinceMs = undefined;
   }
 
   /** False when the frame is too long to be sent at any time. */
@@ -98,9 +106,17 @@ export class PeerLane {
 
   flush(): void {
     while (this.#stream !== undefined && this.#inHand.bytes < inHandBytesMax) {
-      if (this.#long === undefined && this.#frames.length === 0) return;
+      if (this.#long === undefined && this.#frames.length === 0) {
+        this.#queuedSinceMs = undefined;
+        return;
+      }
+      if (this.#queuedSinceMs !== undefined) {
+        const nowMs = this.#clock.monotonicMs();
+        if (nowMs - this.#queuedSinceMs >= queuedMsMin) this.congestedAtMs = nowMs;
+      }
       this.#write(this.#stream, this.#nextMessage());
     }
+    if (this.#stream !== undefined) this.#queuedSinceMs ??= this.#clock.monotonicMs();
   }
 
   #write(stream: FrameStream, message: Buffer): void {

@@ -1,6 +1,7 @@
 import { Metadata, type Client, type ClientDuplexStream } from "@grpc/grpc-js";
 import { newClient, type ClientTls } from "@holo-fusion/admin-api/transport";
 import { piecesLength, type Pieces } from "#base/pieces.ts";
+import { shortFrameBytesMax } from "#runtime/frame-limit.ts";
 import type { Cancel, NetworkChannel, Runtime } from "#runtime/ports.ts";
 import { PeerServiceService } from "@holo-fusion/proto/peer";
 import { channelOptions } from "./transport-security.ts";
@@ -9,7 +10,8 @@ import { PeerLane, type FrameStream } from "./peer-lane.ts";
 /**
  * Streams of their own, because what a stream has taken leaves in its order, a message in each turn of the event loop:
  *
- * - `short`: heartbeats and short calls, which somebody waits for
+ * - `short`: heartbeats and short calls, which somebody waits for. It has a connection of its own, too: on a thin link, the socket of the
+ *   others holds seconds of their bytes.
  * - `main`: raft, with all rows that are written, and longer calls
  * - `bulk`: snapshots and the longest calls
  */
@@ -50,7 +52,6 @@ const windowBytes: Readonly<Record<LaneName, number>> = {
   main: 16 * 1024 * 1024,
   bulk: 16 * 1024 * 1024,
 };
-const shortBytesMax = 64 * 1024;
 /**
  * A longer call goes with the snapshots: heartbeats behind it came late, or were dropped. Raft's long frames stay where
  * its short ones go, which would overtake them: a follower then says that it lacks them, and they are sent again.
@@ -84,6 +85,7 @@ export class PeerLink {
   readonly #accepted = new Map<LaneName, AcceptedStream>();
   #address: string;
   #client: Client | undefined;
+  #shortClient: Client | undefined;
   #dialled: ClientDuplexStream<Buffer, Buffer>[] = [];
   #isDialledUp = false;
   #hasEverFailed = false;
@@ -101,9 +103,9 @@ export class PeerLink {
     this.#options = options;
     this.#address = address;
     this.#lanes = {
-      short: new PeerLane(windowBytes.short),
-      main: new PeerLane(windowBytes.main),
-      bulk: new PeerLane(windowBytes.bulk),
+      short: new PeerLane(windowBytes.short, runtime.clock),
+      main: new PeerLane(windowBytes.main, runtime.clock),
+      bulk: new PeerLane(windowBytes.bulk, runtime.clock),
     };
     this.#dial();
   }
@@ -118,6 +120,12 @@ export class PeerLink {
 
   get droppedCount(): number {
     return laneNames.reduce((sum, name) => sum + this.#lanes[name].droppedCount, 0);
+  }
+
+  get sinceCongestionMs(): number {
+    const { short, main, bulk } = this.#lanes;
+    const atMs = Math.max(short.congestedAtMs, main.congestedAtMs, bulk.congestedAtMs);
+    return this.#runtime.clock.monotonicMs() - atMs;
   }
 
   setAddress(address: string): void {
@@ -160,7 +168,7 @@ export class PeerLink {
     if (channel === "raft") return main;
     if (channel === "call" && frameBytes > mainCallBytesMax) return bulk;
     // A peer of an older release has no such stream.
-    return frameBytes <= shortBytesMax && short.isOpen ? short : main;
+    return frameBytes <= shortFrameBytesMax && short.isOpen ? short : main;
   }
 
   /** The peer dialled us. Its stream says when it ends. */
@@ -199,13 +207,14 @@ export class PeerLink {
     });
   }
 
-  #openStream(client: Client, name: LaneName): ClientDuplexStream<Buffer, Buffer> {
+  /** `client` stands for the attempt: when any of its streams ends, all are dialled anew. */
+  #openStream(client: Client, name: LaneName, by = client): ClientDuplexStream<Buffer, Buffer> {
     const metadata = new Metadata();
     metadata.set(metadataKeys.nodeId, String(this.#options.self));
     metadata.set(metadataKeys.clusterId, this.#options.clusterId() ?? "");
     metadata.set(metadataKeys.lane, name);
     metadata.set(metadataKeys.parts, "1");
-    const stream = client.makeBidiStreamRequest(
+    const stream = by.makeBidiStreamRequest(
       PeerServiceService.exchange.path,
       identity,
       identity,
@@ -222,7 +231,8 @@ export class PeerLink {
       this.#lanes[name].open(stream, takesParts(hello));
       if (name !== "main") return;
       if (hello.get(metadataKeys.short)[0] === "1") {
-        this.#dialled.push(this.#openStream(client, "short"));
+        this.#shortClient = newClient(this.#address, this.#options.tls, channelOptions);
+        this.#dialled.push(this.#openStream(client, "short", this.#shortClient));
       }
       this.#cancelTimer();
       this.#failureCount = 0;
@@ -270,16 +280,17 @@ export class PeerLink {
 
   #hangUp(): void {
     this.#cancelTimer();
-    const client = this.#client;
+    const clients = [this.#client, this.#shortClient];
     const dialled = this.#dialled;
     this.#client = undefined;
+    this.#shortClient = undefined;
     this.#dialled = [];
     this.#isDialledUp = false;
     // Not at once: while one stream of a connection is closing, Node's HTTP/2 answers the cancellation of
     // the other with empty frames without end, and the process never comes back.
     this.#runtime.clock.soon(() => {
       for (const stream of dialled) stream.cancel();
-      client?.close();
+      for (const client of clients) client?.close();
     });
     for (const name of laneNames) {
       const accepted = this.#accepted.get(name);

@@ -6,6 +6,7 @@ import { joined, piecesLength, type Pieces } from "#base/pieces.ts";
 import { onAbort, QuickSignal } from "#base/quick-signal.ts";
 import { decodeCallFrame, encodeCallFrame, type CallFrame } from "./call-frames.ts";
 import { frameBytesMax } from "./frame-limit.ts";
+import { afterTimeout, type Patience } from "./patience.ts";
 import type { Cancel, Network, Runtime } from "./ports.ts";
 
 /** Tells whether the work's result is still needed. An AbortSignal is one. */
@@ -35,6 +36,8 @@ export type CallHandler = (from: number, payload: Uint8Array, call: RunningCall)
 
 export interface CallOptions {
   readonly timeoutMs: number;
+  /** May put the timeout off. */
+  readonly patience?: Patience | undefined;
   readonly signal?: AbortSignal | undefined;
   /** The statement that it is for, so that the other node can tell what it did for it. */
   readonly trace?: { readonly execution: string } | undefined;
@@ -165,7 +168,7 @@ export class Calls {
 
   /** Rejects with SqlError, CallFailed, or the signal's reason. */
   call(to: number, method: string, payload: Pieces, options: CallOptions): Promise<Uint8Array> {
-    const { timeoutMs, signal, trace } = options;
+    const { signal, trace } = options;
     if (signal?.aborted) return Promise.reject(toError(signal.reason));
     if (this.#isClosed) return this.#refuse(to, method, "closed");
     if (to !== this.#network.self && piecesLength(payload) > payloadBytesMax) {
@@ -182,7 +185,7 @@ export class Calls {
     const number = ++this.#lastNumber;
     this.#waitingCounts.set(to, waitingCount + 1);
     return new Promise((resolve, reject) => {
-      const cancelTimer = this.#runtime.clock.after(timeoutMs, () => {
+      const cancelTimer = afterTimeout(this.#runtime.clock, options, () => {
         this.#abandon(number, new CallFailed({ to, method }, "unknown", "timeout"));
       });
       const forgetSignal = signal === undefined ? undefined : this.#watch(signal, number);

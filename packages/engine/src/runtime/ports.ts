@@ -113,6 +113,8 @@ export interface Network {
   setAddress(node: number, address: string): void;
   /** If false, all frames to the node are lost. */
   hasAddress(node: number): boolean;
+  /** How long ago the way to the node was last [congested](congestion.ts); Infinity if it never was. */
+  sinceCongestionMs(node: number): number;
   /** Called when the way to a peer comes up or goes down, as far as this node can tell. */
   onPeerState(handler: (node: number, state: "connected" | "disconnected") => void): Cancel;
 }

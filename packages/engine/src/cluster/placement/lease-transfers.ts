@@ -19,7 +19,7 @@ export interface LeaseTransfersOptions {
   readonly runtime: Runtime;
   readonly nodeId: NodeId;
   readonly replicas: NodeReplicas;
-  readonly liveness: Pick<StoreLiveness, "fullPeers">;
+  readonly liveness: Pick<StoreLiveness, "fullPeers" | "isCongestedTo">;
   readonly knobs: Pick<KnobValues, "placementFrozen">;
   readonly stores: StoreTable;
   readonly settings: ClusterSettings;
@@ -136,13 +136,17 @@ export class LeaseTransfers {
     return { ...facts, caughtUp: facts.caughtUp.filter((node) => !hasDeclined(node)) };
   }
 
-  /** As `prospectsOf`, for a lease that may as well stay: on a node without room, its range would take no more rows, and one that stops would take it along. */
+  /**
+   * As `prospectsOf`, for a lease that may as well stay: on a node without room, its range would take no more rows, and one that stops would take it along.
+   * In a congestion, nobody would serve the range while the order to take it queues.
+   */
   fitProspectsOf(replica: Replica, descriptor: RangeDescriptor): LeaseFacts {
     const facts = this.prospectsOf(replica, descriptor);
-    const { fullPeers } = this.#options.liveness;
-    const { unready } = this.#options.stores;
-    if (fullPeers.size + unready.size === 0) return facts;
-    const isFit = (node: NodeId) => !fullPeers.has(node) && !unready.has(node);
+    const { liveness, stores } = this.#options;
+    const { unready } = stores;
+    const isFit = (node: NodeId) =>
+      !liveness.fullPeers.has(node) && !unready.has(node) && !liveness.isCongestedTo(node);
+    if (facts.caughtUp.every(isFit)) return facts;
     return { ...facts, caughtUp: facts.caughtUp.filter(isFit) };
   }
 

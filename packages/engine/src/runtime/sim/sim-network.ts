@@ -1,5 +1,6 @@
 import { joined, type Pieces } from "#base/pieces.ts";
 import type { Cancel, Network, NetworkChannel } from "#runtime/ports.ts";
+import { SimBottleneck } from "./sim-bottleneck.ts";
 import { runOnNode } from "./sim-crash.ts";
 import { SimProcess } from "./sim-process.ts";
 import type { SimRandom } from "./sim-random.ts";
@@ -14,6 +15,8 @@ export interface LinkFaults {
   readonly straggleMsMax: number;
   readonly dropProbability: number;
   readonly duplicateProbability: number;
+  /** Absent: the length of a frame costs no time. */
+  readonly bytesPerSecond?: number;
 }
 
 export const calmLink: LinkFaults = {
@@ -45,6 +48,7 @@ export class SimNetwork {
   /** `from>to` of links that carry nothing. */
   readonly #blocked = new Set<string>();
   readonly #faults = new Map<string, LinkFaults>();
+  readonly #bottlenecks = new Map<string, SimBottleneck>();
   #defaultFaults: LinkFaults = calmLink;
   framesSent = 0;
   bytesSent = 0;
@@ -131,10 +135,24 @@ export class SimNetwork {
     if (this.#blocked.has(linkName(from, to))) return;
     const faults = this.#faults.get(linkName(from, to)) ?? this.#defaultFaults;
     if (this.#random.chance(faults.dropProbability)) return;
-    this.#deliverAfter(this.#delayMs(faults), from, to, channel, copy);
-    if (this.#random.chance(faults.duplicateProbability)) {
-      this.#deliverAfter(this.#delayMs(faults), from, to, channel, copy);
+    let leftMs = 0;
+    if (faults.bytesPerSecond !== undefined) {
+      leftMs = this.#bottlenecks
+        .getOrInsertComputed(linkName(from, to), () => new SimBottleneck())
+        .take(this.#time.nowMs, channel, frame.length, faults.bytesPerSecond);
     }
+    this.#deliverAfter(leftMs + this.#delayMs(faults), from, to, channel, copy);
+    if (this.#random.chance(faults.duplicateProbability)) {
+      this.#deliverAfter(leftMs + this.#delayMs(faults), from, to, channel, copy);
+    }
+  }
+
+  /** Only for endpoints. */
+  sinceCongestionMs(from: number, to: number): number {
+    if (this.#bottlenecks.size === 0) return Infinity;
+    const link = linkName(from, to);
+    if (this.#blocked.has(link) || !this.#endpoints.has(to)) return Infinity;
+    return this.#bottlenecks.get(link)?.sinceCongestionMs(this.#time.nowMs) ?? Infinity;
   }
 
   #delayMs(faults: LinkFaults): number {
@@ -223,6 +241,10 @@ class SimEndpoint implements Network {
 
   hasAddress(node: number): boolean {
     return this.#known?.has(node) !== false;
+  }
+
+  sinceCongestionMs(node: number): number {
+    return this.#network.sinceCongestionMs(this.self, node);
   }
 
   onPeerState(handler: (node: number, state: "connected" | "disconnected") => void): Cancel {
