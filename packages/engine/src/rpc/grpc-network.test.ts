@@ -1,4 +1,6 @@
-import { afterEach, expect, test } from "vitest";
+import { once } from "node:events";
+import { connect, createServer, type AddressInfo, type Socket } from "node:net";
+import { afterEach, expect, onTestFinished, test } from "vitest";
 import { AddressInUse } from "#runtime/address-in-use.ts";
 import type { NetworkChannel } from "#runtime/ports.ts";
 import { PromMetrics } from "#runtime/real/prom-metrics.ts";
@@ -104,6 +106,31 @@ test("a heartbeat and a short call arrive before the rows that were sent ahead o
     b.received.findIndex((frame) => frame.channel === channel),
   );
   expect(Math.max(...places)).toBeLessThan(50);
+});
+
+test("a heartbeat and a short call do not wait for the socket that carries the rows", async () => {
+  const [a, b] = [await startPeer(1), await startPeer(2)];
+  const callers: Socket[] = [];
+  const proxy = createServer((caller) => {
+    const callee = connect(b.port, "127.0.0.1");
+    for (const socket of [caller, callee]) socket.on("error", () => socket.destroy());
+    callers.push(caller.pipe(callee).pipe(caller));
+  }).listen(0, "127.0.0.1");
+  onTestFinished(() => {
+    proxy.close();
+    for (const caller of callers) caller.destroy();
+  });
+  await once(proxy, "listening");
+  a.network.setAddress(2, `127.0.0.1:${(proxy.address() as AddressInfo).port}`);
+  await expect.poll(() => callers.length, { timeout: 20_000 }).toBe(2);
+  callers[0]?.unpipe();
+  a.network.send(2, "raft", Buffer.alloc(100_000));
+  const arrived = () => {
+    // Until the stream for short frames is answered, they go with the rows.
+    for (const channel of ["call", "liveness"] as const) a.network.send(2, channel, Buffer.of(1));
+    return new Set(b.received.map(({ channel }) => channel));
+  };
+  await expect.poll(arrived, { timeout: 20_000 }).toEqual(new Set(["call", "liveness"]));
 });
 
 test("a peer that restarts is connected again and hears both new and old peers", async () => {
