@@ -162,15 +162,14 @@ export class Dispatcher {
     let isCarriedOut = false;
     let hasFailed = true;
     try {
-      // It must arrive before its deadline, behind the writes that queue already.
-      const bytes =
-        size.bytes > shortFrameBytesMax && target.isCongested ? budget.bytes : size.bytes;
-      const timeoutMs =
-        attemptMs + attemptMsPerWrite * size.rows + attemptMsPerKilobyte * (bytes / 1024);
+      const timeoutMs = writeTimeoutMs(target, size);
       const isRepeated = request.isRepeated || mayBeDone;
       const bounded = { ...request, isRepeated, deadline: this.#deadline(timeoutMs) };
       const call = { timeoutMs, patience: target, trace };
       const response = noted(target, await calls.execute(to, bounded, call));
+      if (response.kind === "busy" && response.reason === "deadline") {
+        target.cameLate(runtime.clock.monotonicMs() - sentAtMs);
+      }
       hasFailed = isFailure(response.kind);
       isCarriedOut = response.kind === "committed" || response.kind === "prewritten";
       return response;
@@ -193,6 +192,15 @@ export class Dispatcher {
   #deadline(timeoutMs: number): Timestamp {
     return addMs(this.#options.hlc.present, Math.ceil(timeoutMs) - clockOffsetMsMax);
   }
+}
+
+/** A write must arrive before its deadline, which its timeout sets. In a congestion, a long one queues behind all that are under way. */
+function writeTimeoutMs(target: TargetNode, { rows, bytes }: WriteSize): number {
+  const isQueued = bytes > shortFrameBytesMax && target.isCongested;
+  const travelsMs = attemptMsPerKilobyte * ((isQueued ? target.budget.bytes : bytes) / 1024);
+  return (
+    attemptMs + attemptMsPerWrite * rows + Math.max(travelsMs, isQueued ? 2 * target.lateMs : 0)
+  );
 }
 
 function sizeOf(request: WriteRequest | FillRequest): WriteSize {

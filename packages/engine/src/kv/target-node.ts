@@ -98,6 +98,7 @@ export class TargetNode implements Patience {
   /** In the order in which they were sent. */
   readonly #flights = new ChurnMap<PendingRequest, GiveUp>();
   #answeredAtMs = -Infinity;
+  #lateMs = 0;
 
   /** Calls `watch` when the target needs regular checks. */
   constructor(nodeId: NodeId, context: TargetContext, watch: () => void) {
@@ -118,6 +119,16 @@ export class TargetNode implements Patience {
 
   get isCongested(): boolean {
     return isCongested(this.#context.heartbeats.sinceCongestionMs(this.nodeId));
+  }
+
+  /** How long the last write took that missed its deadline in a congestion. The link may be thinner than timeouts assume. */
+  get lateMs(): number {
+    return this.#lateMs;
+  }
+
+  cameLate(tookMs: number): void {
+    if (this.isCongested)
+      this.#lateMs = Math.min(congestedMsMax, Math.max(tookMs, this.#lateMs / 2));
   }
 
   furtherMs(waitedMs: number): number {

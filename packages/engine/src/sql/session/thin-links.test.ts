@@ -46,6 +46,12 @@ test("a row that takes longer than any timeout is written through another node, 
   expect(Math.round((network.bytesSent - before) / 15e6)).toBeLessThanOrEqual(4);
 });
 
+test("a write that has come too late gets more time", async () => {
+  const { network, run } = await open();
+  network.setFaults({ ...thinLink, bytesPerSecond: 200_000 });
+  expect(await run(2, insertMegabytes(1, 3))).toBe("INSERT 0 1");
+});
+
 test("such a row is read through another node", async () => {
   const { cluster, time, run } = await open(insertMegabytes(1, 15));
   await cluster.setKnob("placement_frozen", "true");
