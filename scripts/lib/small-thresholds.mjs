@@ -147,7 +147,7 @@ const groups = {
   },
   ranges: {
     "catalog/garbage.ts": { chunkRows: 4 },
-    "range/applier.ts": { writesPerSlice: 2, decodedAnewBytesMax: 64 },
+    "range/applier.ts": { writesPerSlice: 2, sliceMs: 0, decodedAnewBytesMax: 64 },
     "range/command.ts": { copiedBytesMax: 64 },
     "range/evaluate.ts": { keysPerSlice: 2, smallCommitBytesMax: 64, manyWritesMin: 2 },
     "range/listed-keys.ts": { keysPerStep: 2 },

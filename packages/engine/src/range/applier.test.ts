@@ -249,3 +249,21 @@ describe("an entry with more writes than are found in one go", () => {
     expect([valueOf(0), store.appliedIndex(1)]).toEqual(["", 1]);
   });
 });
+
+test("many entries at once are applied in their order over several turns", async () => {
+  apply(lease(5));
+  let nowMs = 0;
+  vi.spyOn(clock, "monotonicMs").mockImplementation(() => nowMs++);
+  const entries = Array.from({ length: 100 }, (_, at): Entry => {
+    const command = write({ sequence: 5, index: at + 1 }, `row ${at}`);
+    return { index: ++lastIndex, term: 5, kind: "command", command };
+  });
+  applier.apply(entries.slice(0, 90));
+  expect(applier.leaseAppliedIndex).toBeLessThan(20);
+  expect(reported.at(-1)).toBe(applier.leaseAppliedIndex + 1);
+  applier.apply(entries.slice(90));
+  expect(applier.hasCome(lastIndex)).toBe(true);
+  await clock.run(applier.idle());
+  expect(applied.filter(({ kind }) => kind === "writes")).toHaveLength(100);
+  expect(reported.at(-1)).toBe(lastIndex);
+});

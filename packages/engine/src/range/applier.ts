@@ -56,7 +56,7 @@ export type Applied =
 export interface ApplierOptions {
   readonly rangeId: RangeId;
   readonly store: Store;
-  readonly clock: Pick<Clock, "yield">;
+  readonly clock: Pick<Clock, "yield" | "monotonicMs">;
   readonly raft: RaftNode;
   readonly proposals: Proposals;
   readonly state: () => ReplicaState | undefined;
@@ -66,12 +66,18 @@ export interface ApplierOptions {
    * continues even if it fails.
    */
   readonly compare: (index: number, timestamp: Timestamp) => Promise<void>;
-  /** Called when the queue becomes empty after an entry that took several turns. */
+  /** Called when the queue becomes empty after work that took several turns. */
   readonly onDrained: () => void;
 }
 
 /** Batches larger than this go to the store in slices. */
 const writesPerSlice = 1_000;
+
+/**
+ * After so much work, further entries wait for the next turn. A replica that catches up gets thousands at once, and a short one may
+ * resolve a thousand intents.
+ */
+const sliceMs = 8;
 
 /**
  * Up to this length, a proposer decodes its own command, too. The store keeps the writes for many seconds, and those of the proposal
@@ -153,12 +159,18 @@ export class Applier {
   #drain(): void {
     const queue = this.#isHeld ? [] : this.#queue;
     if (!this.#isHeld) this.#queue = [];
+    const { clock, raft } = this.#options;
+    const untilMs = queue.length > 1 ? clock.monotonicMs() + sliceMs : Infinity;
     let count = 0;
     for (const entry of queue) {
       if (this.#isStopped) return;
       count++;
-      const slices = this.#applyEntry(entry);
-      if (slices === undefined) continue;
+      let slices = this.#applyEntry(entry);
+      if (slices === undefined) {
+        if (count === queue.length || this.#isStopped || clock.monotonicMs() < untilMs) continue;
+        raft.applied(entry.index);
+        slices = clock.yield();
+      }
       this.#queue = queue.slice(count);
       this.#isBusy = true;
       void slices.then(() => {
@@ -169,7 +181,7 @@ export class Applier {
       return;
     }
     const last = queue.at(-1);
-    if (last !== undefined) this.#options.raft.applied(last.index);
+    if (last !== undefined) raft.applied(last.index);
     const idle = this.#idle;
     this.#idle = [];
     for (const resolve of idle) resolve();
