@@ -19,7 +19,7 @@ const installing = "packages/engine/src/testing/process/installed-package.test.t
 /** Long tests of simulated clusters. They need only a processor, so `npm test` runs them while real processes wait. */
 const simulated = [
   "packages/engine/src/sql/session/schema-jobs/!(*.pg).test.ts",
-  "packages/engine/src/sql/session/{bulk-insert,distant-nodes,large-transactions,staged-indexes,pending-commits-random,*-under-writes}.test.ts",
+  "packages/engine/src/sql/session/{bulk-insert,distant-nodes,large-transactions,staged-indexes,thin-links,pending-commits-random,*-under-writes}.test.ts",
   "packages/engine/src/kv/{write-ahead,locks,lock-waits,merges,garbage}.test.ts",
   "packages/engine/src/cluster/{placement/placement,range-service,knob-effects}.test.ts",
   "packages/engine/src/range/{elections,quiescence}.test.ts",

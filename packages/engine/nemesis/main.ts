@@ -27,6 +27,7 @@ Options:
   --seed N            draws of clients and faults (default: from the clock)
   --nodes N           3 to 7 (default 3)
   --delay-ms N        how long each message between nodes takes, up to 200 (default 0)
+  --link-mbit N       how many megabits a second go from one node to another (default: no limit)
   --base-port N       first of 300 ports (default 31000)
   --other-release F   the built holo-fusion.mjs of another release; nodes begin with it, change between
                       both, and run this one in the end. For faults of its own, see --faults
@@ -54,6 +55,7 @@ function readOptions() {
       seed: { type: "string" },
       nodes: { type: "string", default: "3" },
       "delay-ms": { type: "string", default: "0" },
+      "link-mbit": { type: "string" },
       "base-port": { type: "string", default: "31000" },
       "other-release": { type: "string" },
       set: { type: "string", multiple: true, default: [] },
@@ -71,6 +73,10 @@ function readOptions() {
     seed: numberBetween("seed", values.seed ?? String(Date.now() % 1_000_000), 0, 2 ** 50),
     nodes: numberBetween("nodes", values.nodes, 3, 7),
     delayMs: numberBetween("delay-ms", values["delay-ms"], 0, 200),
+    megabitsPerSecond:
+      values["link-mbit"] === undefined
+        ? undefined
+        : numberBetween("link-mbit", values["link-mbit"], 1, 10_000),
     otherRelease: programOf(values["other-release"]),
     settings: Object.fromEntries(values.set.map(setting)),
     basePort: numberBetween("base-port", values["base-port"], 1_024, 65_000),
@@ -121,11 +127,12 @@ async function main(): Promise<number> {
     nodes,
     basePort,
     delayMs,
+    megabitsPerSecond,
     minutes,
     settings,
     otherRelease,
   } = options;
-  const replay = `npm run nemesis -- --seed ${seed} --minutes ${minutes} --nodes ${nodes} --workload ${workloads.join(",")} --faults ${faults.join(",") || "none"}${meetsAllFaults ? " --every-fault" : ""}${delayMs === 0 ? "" : ` --delay-ms ${delayMs}`}${otherRelease === undefined ? "" : ` --other-release ${otherRelease}`}${Object.entries(
+  const replay = `npm run nemesis -- --seed ${seed} --minutes ${minutes} --nodes ${nodes} --workload ${workloads.join(",")} --faults ${faults.join(",") || "none"}${meetsAllFaults ? " --every-fault" : ""}${delayMs === 0 ? "" : ` --delay-ms ${delayMs}`}${megabitsPerSecond === undefined ? "" : ` --link-mbit ${megabitsPerSecond}`}${otherRelease === undefined ? "" : ` --other-release ${otherRelease}`}${Object.entries(
     settings,
   )
     .map(([name, value]) => ` --set ${name}=${value}`)
@@ -142,7 +149,7 @@ async function main(): Promise<number> {
       meetsAllFaults,
       nodes,
       basePort,
-      delayMs,
+      links: { delayMs, megabitsPerSecond },
       settings,
       otherRelease,
       durationMs: minutes * 60_000,

@@ -1,6 +1,7 @@
 import { readdirSync, readFileSync, readlinkSync } from "node:fs";
 import { connect, createServer, type Server, type Socket } from "node:net";
-import { PassThrough, type Readable } from "node:stream";
+import type { Readable } from "node:stream";
+import { Wire, type LinkShape } from "./wire.ts";
 
 /** Which way of talking is interrupted. Held, as a network would; or reset, as a firewall might. */
 export type CutMode = "hold" | "reset";
@@ -27,7 +28,9 @@ interface Connection {
  */
 export class LinkProxies {
   readonly #pidOf: (node: number) => number | undefined;
-  readonly #delayMs: number;
+  readonly #shape: LinkShape;
+  /** By direction. Its connections share it. */
+  readonly #wires = new Map<string, Wire>();
   readonly #servers: Server[] = [];
   readonly #nodes: number[] = [];
   readonly #connections = new Set<Connection>();
@@ -35,10 +38,9 @@ export class LinkProxies {
   readonly #waiting = new Set<Socket>();
   readonly #cuts = new Set<string>();
 
-  /** `delayMs`: how long each byte is on its way. */
-  constructor(pidOf: (node: number) => number | undefined, delayMs = 0) {
+  constructor(pidOf: (node: number) => number | undefined, shape: LinkShape = {}) {
     this.#pidOf = pidOf;
-    this.#delayMs = delayMs;
+    this.#shape = shape;
   }
 
   async open(node: number, advertised: Endpoint, listening: Endpoint): Promise<void> {
@@ -90,18 +92,26 @@ export class LinkProxies {
 
   #join(from: number, to: number, caller: Socket, listening: Endpoint): void {
     const callee = connect({ ...listening, noDelay: true });
-    const [ofCaller, ofCallee] = [delayed(caller, this.#delayMs), delayed(callee, this.#delayMs)];
+    const [ofCaller, ofCallee] = [
+      this.#wire(from, to).carry(caller),
+      this.#wire(to, from).carry(callee),
+    ];
     const connection = { from, to, caller, callee, ofCaller, ofCallee };
     this.#connections.add(connection);
     const hangUp = () => {
-      if (this.#delayMs === 0) this.#hangUp(connection);
-      else setTimeout(() => this.#hangUp(connection), this.#delayMs);
+      const { delayMs = 0 } = this.#shape;
+      if (delayMs === 0) this.#hangUp(connection);
+      else setTimeout(() => this.#hangUp(connection), delayMs);
     };
     for (const socket of [caller, callee]) {
       socket.on("error", hangUp);
       socket.on("close", hangUp);
     }
     this.#apply(connection);
+  }
+
+  #wire(from: number, to: number): Wire {
+    return this.#wires.getOrInsertComputed(`${from} ${to}`, () => new Wire(this.#shape));
   }
 
   #apply({ from, to, caller, callee, ofCaller, ofCallee }: Connection): void {
@@ -123,15 +133,6 @@ export class LinkProxies {
       return pid !== undefined && holdsSocket(pid, inode);
     });
   }
-}
-
-/** The windows of HTTP/2 bound what waits here. */
-function delayed(source: Socket, delayMs: number): Readable {
-  if (delayMs === 0) return source;
-  const line = new PassThrough();
-  source.on("data", (bytes) => setTimeout(() => line.write(bytes), delayMs));
-  source.resume();
-  return line;
 }
 
 function setFlowing(source: Readable, target: Socket, flows: boolean): void {

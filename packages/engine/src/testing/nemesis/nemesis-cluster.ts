@@ -6,6 +6,7 @@ import { holoctl, readTopology, type HoloctlAnswer } from "./admin-calls.ts";
 import { LinkProxies } from "./link-proxy.ts";
 import { NodeProcess, ownProgram, type Ending } from "./node-process.ts";
 import { SmallDisk } from "./small-disk.ts";
+import type { LinkShape } from "./wire.ts";
 
 export const sleep = (ms: number): Promise<void> =>
   new Promise((resolve) => {
@@ -18,8 +19,7 @@ const startMsMax = 180_000;
 export interface NemesisClusterOptions {
   readonly nodes: number;
   readonly basePort: number;
-  /** From one node to another. */
-  readonly delayMs?: number;
+  readonly links?: LinkShape;
   /** Gives one node a disk of its own of this size, which can be filled; needs the right to mount. */
   readonly smallDiskBytes?: number;
   readonly environment?: Readonly<Record<string, string>>;
@@ -46,7 +46,7 @@ export class NemesisCluster {
     this.#options = options;
     this.folder = mkdtempSync(join(tmpdir(), "holo-nemesis-"));
     this.#lastNodeId = options.nodes;
-    this.proxies = new LinkProxies((machine) => this.node(machine).pid, options.delayMs);
+    this.proxies = new LinkProxies((machine) => this.node(machine).pid, options.links);
     const machines = Array.from({ length: options.nodes }, (_, at) => at + 1);
     this.nodes = machines.map(
       (machine) =>

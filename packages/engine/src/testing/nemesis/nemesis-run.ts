@@ -7,6 +7,7 @@ import { Nemesis, type FaultKind } from "./faults.ts";
 import { NemesisCluster, sleep } from "./nemesis-cluster.ts";
 import { messageOf, RunLedger, SqlSession } from "./sql-session.ts";
 import { compareStoredReplicas } from "./stored-replicas.ts";
+import type { LinkShape } from "./wire.ts";
 import type { Workload } from "./workload.ts";
 import { ListAppend } from "./workloads/list-append.ts";
 import { makeWorkloads, type WorkloadName } from "./workloads/workloads.ts";
@@ -20,8 +21,7 @@ export interface NemesisOptions {
   /** The faults go on until each of them has taken place. */
   readonly meetsAllFaults: boolean;
   readonly basePort: number;
-  /** From one node to another. */
-  readonly delayMs: number;
+  readonly links: LinkShape;
   /** Variables for the nodes, beside those that make ranges small enough to split all the while. */
   readonly settings: Readonly<Record<string, string>>;
   /** The program `holo-fusion` of another release: nodes begin with it, and change between both. */
@@ -83,7 +83,7 @@ export async function runNemesis(
   const cluster = new NemesisCluster({
     nodes: options.nodes,
     basePort: options.basePort,
-    delayMs: options.delayMs,
+    links: options.links,
     environment,
     firstRelease: options.otherRelease,
     ...(options.faults.includes("disk") ? { smallDiskBytes } : {}),
