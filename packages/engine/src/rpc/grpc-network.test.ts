@@ -1,8 +1,8 @@
 import { once } from "node:events";
 import { connect, createServer, type AddressInfo, type Socket } from "node:net";
-import { afterEach, expect, onTestFinished, test } from "vitest";
+import { afterEach, expect, onTestFinished, test, vi } from "vitest";
 import { AddressInUse } from "#runtime/address-in-use.ts";
-import type { NetworkChannel } from "#runtime/ports.ts";
+import type { Clock, NetworkChannel } from "#runtime/ports.ts";
 import { PromMetrics } from "#runtime/real/prom-metrics.ts";
 import { realRuntime } from "#runtime/real/real-runtime.ts";
 import { SimLog, type LogLine } from "#runtime/sim/sim-log.ts";
@@ -11,6 +11,7 @@ import { RpcServer } from "./rpc-server.ts";
 
 interface Peer {
   readonly network: GrpcNetwork;
+  readonly clock: Clock;
   readonly server: RpcServer;
   readonly port: number;
   readonly received: { from: number; channel: NetworkChannel; bytes: Buffer }[];
@@ -54,6 +55,7 @@ async function startPeer(self: number, options: { port?: number; clusterId?: str
   network.onPeerState((node, state) => states.push(`${node} ${state}`));
   const peer: Peer = {
     network,
+    clock: runtime.clock,
     server,
     port,
     received,
@@ -148,6 +150,24 @@ test("a peer that restarts is connected again and hears both new and old peers",
     .toEqual(["2 connected", "2 disconnected", "2 connected"]);
   a.network.send(2, "raft", Buffer.from("heard"));
   await expect.poll(() => again.received.map((frame) => frame.bytes.toString())).toEqual(["heard"]);
+});
+
+test("a peer that cannot be dialled is there for as long as its own streams bring something", async () => {
+  const [a, b, gone] = [await startPeer(1), await startPeer(2), await startPeer(3)];
+  gone.close();
+  a.network.setAddress(2, `127.0.0.1:${gone.port}`);
+  b.network.setAddress(1, `127.0.0.1:${a.port}`);
+  const state = () => expect.poll(() => a.states.at(-1), { timeout: 20_000 });
+  await state().toBe("2 connected");
+  let aheadMs = 0;
+  const silence = setInterval(() => (aheadMs += 6_000), 100);
+  vi.spyOn(a.clock, "monotonicMs").mockImplementation(() => performance.now() + aheadMs);
+  await state().toBe("2 disconnected");
+  clearInterval(silence);
+  b.network.send(1, "liveness", Buffer.from("beat"));
+  await state().toBe("2 connected");
+  a.network.send(2, "raft", Buffer.from("heard"));
+  await expect.poll(() => b.received.map((frame) => frame.bytes.toString())).toEqual(["heard"]);
 });
 
 test("a peer that was never there is said to be away, so that nobody waits for its answer", async () => {

@@ -136,7 +136,11 @@ export class GrpcNetwork implements Network {
     stream.sendMetadata(hello);
 
     this.#links.get(from)?.acceptStream(lane, stream, takesParts(stream.metadata));
-    stream.on("data", this.#messagesOf(from));
+    const receive = this.#messagesOf(from);
+    stream.on("data", (message: Buffer) => {
+      this.#links.get(from)?.acceptedMessage();
+      receive(message);
+    });
     let hasEnded = false;
     const onEnd = () => {
       if (hasEnded) return;

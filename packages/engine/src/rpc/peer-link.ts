@@ -4,7 +4,7 @@ import { piecesLength, type Pieces } from "#base/pieces.ts";
 import { shortFrameBytesMax } from "#runtime/frame-limit.ts";
 import type { Cancel, NetworkChannel, Runtime } from "#runtime/ports.ts";
 import { PeerServiceService } from "@holo-fusion/proto/peer";
-import { channelOptions } from "./transport-security.ts";
+import { channelOptions, rowChannelOptions } from "./transport-security.ts";
 import { PeerLane, type FrameStream } from "./peer-lane.ts";
 
 /**
@@ -65,6 +65,8 @@ const strangerBackoffMs = 10_000;
 const strangerToldEveryMs = 6 * 3_600_000;
 /** An attempt that is not answered in this time is given up. */
 const dialTimeoutMs = 3_000;
+/** Ten heartbeats. The server takes three times as long to find that a peer's streams are dead. */
+const acceptedSilenceMsMax = 5_000;
 
 const identity = (bytes: Buffer): Buffer => bytes;
 
@@ -87,6 +89,10 @@ export class PeerLink {
   #client: Client | undefined;
   #shortClient: Client | undefined;
   #dialled: ClientDuplexStream<Buffer, Buffer>[] = [];
+  /** When a stream that the peer dialled last showed that it works. */
+  #acceptedHeardAtMs = 0;
+  /** They count for nothing until they do so again. */
+  #areAcceptedSilent = false;
   #isDialledUp = false;
   #hasEverFailed = false;
   /** Undefined until the first attempt has come to something: frames wait for it. */
@@ -173,6 +179,9 @@ export class PeerLink {
 
   /** The peer dialled us. Its stream says when it ends. */
   acceptStream(name: LaneName, stream: FrameStream, mayDivide: boolean): void {
+    // A peer that dials again has given up the streams that fell silent.
+    if (this.#areAcceptedSilent && name !== "short") this.#accepted.clear();
+    this.acceptedMessage();
     this.#accepted.set(name, { stream, takesParts: mayDivide });
     if (!this.#lanes[name].isOpen) this.#lanes[name].open(stream, mayDivide);
     // By this one the peer is known to be there; the others come with it.
@@ -182,6 +191,17 @@ export class PeerLink {
       this.#failureCount = 0;
       this.#dial();
     }
+  }
+
+  /** Something came by a stream that the peer dialled. */
+  acceptedMessage(): void {
+    this.#acceptedHeardAtMs = this.#runtime.clock.monotonicMs();
+    if (!this.#areAcceptedSilent || this.#isClosed) return;
+    this.#areAcceptedSilent = false;
+    for (const [name, { stream, takesParts }] of this.#accepted) {
+      if (!this.#lanes[name].isOpen) this.#lanes[name].open(stream, takesParts);
+    }
+    this.#updateState();
   }
 
   acceptedEnd(name: LaneName, stream: FrameStream): void {
@@ -199,7 +219,7 @@ export class PeerLink {
   #dial(): void {
     this.#cancelTimer();
     if (this.#isClosed) return;
-    const client = newClient(this.#address, this.#options.tls, channelOptions);
+    const client = newClient(this.#address, this.#options.tls, rowChannelOptions);
     this.#client = client;
     this.#dialled = lanesOfAllReleases.map((name) => this.#openStream(client, name));
     this.#cancelTimer = this.#runtime.clock.after(dialTimeoutMs, () => {
@@ -268,6 +288,8 @@ export class PeerLink {
     if (this.#isDialledUp) this.#runtime.log.info("peer is out of reach", fields);
     else this.#runtime.log.debug("peer cannot be dialled", fields);
     this.#hasEverFailed = true;
+    const silentMs = this.#runtime.clock.monotonicMs() - this.#acceptedHeardAtMs;
+    if (silentMs > acceptedSilenceMsMax) this.#areAcceptedSilent = true;
     this.#hangUp();
     const growingMs = backoffMsMin * 2 ** Math.min(this.#failureCount++, 8);
     const ceiling = backoffMs > backoffMsMax ? backoffMs : Math.min(backoffMs, growingMs);
@@ -293,7 +315,7 @@ export class PeerLink {
       for (const client of clients) client?.close();
     });
     for (const name of laneNames) {
-      const accepted = this.#accepted.get(name);
+      const accepted = this.#areAcceptedSilent ? undefined : this.#accepted.get(name);
       if (accepted === undefined || this.#isClosed) this.#lanes[name].close();
       else this.#lanes[name].open(accepted.stream, accepted.takesParts);
     }
@@ -301,7 +323,8 @@ export class PeerLink {
   }
 
   #updateState(): void {
-    const isUp = !this.#isClosed && (this.#isDialledUp || this.#accepted.has("main"));
+    const isAcceptedUp = this.#accepted.has("main") && !this.#areAcceptedSilent;
+    const isUp = !this.#isClosed && (this.#isDialledUp || isAcceptedUp);
     if (isUp === this.#isUp) return;
     this.#isUp = isUp;
     this.#options.onStateChange(isUp ? "connected" : "disconnected");

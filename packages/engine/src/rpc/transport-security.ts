@@ -39,5 +39,11 @@ export const channelOptions: ChannelOptions = {
   "grpc.enable_retries": 0,
 };
 
+/** A ping waits behind all that the windows have let into the sockets. At 10 Mbit/s, those of two streams take almost 7 s. */
+export const rowChannelOptions: ChannelOptions = {
+  ...channelOptions,
+  "grpc.keepalive_timeout_ms": 10_000,
+};
+
 /** With its bookkeeping for channelz off, grpc-js 1.14 does not know its sessions and cannot close them. */
-export const serverOptions: ChannelOptions = { ...channelOptions, "grpc.enable_channelz": 1 };
+export const serverOptions: ChannelOptions = { ...rowChannelOptions, "grpc.enable_channelz": 1 };
