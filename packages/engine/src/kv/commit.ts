@@ -81,7 +81,7 @@ export async function commitTransaction(
   return result ?? commitAcrossRanges(node, current);
 }
 
-/** Call it when a commit was too late. Long writes that have missed their promise by more than one can last would only travel in vain again. */
+/** For a commit that was too late: whether its writes are long, and take longer to their leaseholder than any promise lasts. */
 function outlastsPromises(
   { hlc, router }: TransactionNode,
   { guard, writes }: CommitPlan,

@@ -5,6 +5,7 @@ import { tableIdOf } from "#base/keys.ts";
 import { SimCluster } from "#testing/sim-cluster.ts";
 import type { KvTransaction } from "./api.ts";
 import { IntentResolver } from "./intent-resolver.ts";
+import { WriteAhead } from "./write-ahead.ts";
 
 const key = (name: string) => Buffer.concat([Uint8Array.of(2, 0x80), Buffer.from(name)]);
 const nameOf = (bytes: Uint8Array) => Buffer.from(bytes).subarray(2).toString();
@@ -559,4 +560,25 @@ describe("what is written ahead", () => {
     // Each has read that the other is not there: one of them at most can be right.
     expect(outcomes.filter(({ status }) => status === "fulfilled").length).toBeLessThan(2);
   });
+});
+
+test("parts have ascending expirations also when a congestion comes and goes, so no two have the same", async () => {
+  const cluster = await twoRanges(90);
+  const since = vi.spyOn(cluster.kv(3).targets, "sinceCongestionMs", "get");
+  const parts = vi.spyOn(WriteAhead.prototype, "nextPart");
+  onTestFinished(() => parts.mockRestore());
+  const transaction = await writtenAhead(cluster, 3, ["b", "c"]);
+  for (const [name, sinceMs] of [
+    ["d", 0],
+    ["e", Infinity],
+  ] as const) {
+    since.mockReturnValue(sinceMs);
+    transaction.insert(key(name), Buffer.of(1));
+    expect(await cluster.time.run(transaction.writeAhead(all))).toEqual(laid);
+  }
+  const expirations = parts.mock.results.flatMap((part) =>
+    part.type === "return" ? part.value.expiration : [],
+  );
+  expect(expirations.length).toBeGreaterThanOrEqual(3);
+  expect(expirations).toEqual(expirations.toSorted(compareTimestamps));
 });

@@ -71,6 +71,7 @@ export class WriteAhead {
   #latest = zeroTimestamp;
   #count = 0;
   #stopRenewing: Cancel | undefined;
+  #expectsCongestion = false;
   #isOver = false;
 
   constructor(node: TransactionNode, options: WriteAheadOptions) {
@@ -182,9 +183,10 @@ export class WriteAhead {
     void this.settle().then(() => this.intents.clearUp(anchor, { kind: "aborted" }));
   }
 
-  /** How long a request may have to queue for the network. */
+  /** How long a request may have to queue for the network. It never shrinks, or a later part could get the expiration of an earlier one. */
   get #queuesMs(): number {
-    return this.#node.targets.sinceCongestionMs < congestionExpectedMs ? patienceMsMax : 0;
+    this.#expectsCongestion ||= this.#node.targets.sinceCongestionMs < congestionExpectedMs;
+    return this.#expectsCongestion ? patienceMsMax : 0;
   }
 
   /** A single quick request does not make up for a slow one. */
