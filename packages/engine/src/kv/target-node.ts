@@ -49,7 +49,7 @@ const probeTimeoutMs = 1_000;
 const silenceMsMax = 1_250;
 /** What has left a queue may still lie in the buffers of sockets and routers, and then has to be answered. */
 const congestionGraceMs = 4_000;
-/** The longest that a congestion puts a request's time off. A lost request looks the same as one that queues. */
+/** The longest that a congestion puts off the timeout of an attempt, and the search for a leaseholder. A lost request looks the same as one that queues. */
 const congestedMsMax = 120_000;
 /** A random delay, so that callers do not all probe a target at the same moment. */
 const probeJitterMs = 100;

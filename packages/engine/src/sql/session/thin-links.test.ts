@@ -47,12 +47,13 @@ test("a row that takes longer than any timeout is written through another node, 
 });
 
 test("a write that has come too late gets more time", async () => {
-  const { network, run } = await open();
+  const { cluster, network, run } = await open();
+  await cluster.setKnob("placement_frozen", "true");
   network.setFaults({ ...thinLink, bytesPerSecond: 200_000 });
   expect(await run(2, insertMegabytes(1, 3))).toBe("INSERT 0 1");
 });
 
-test("such a row is read through another node", async () => {
+test("a row that takes longer than any timeout is read through another node", async () => {
   const { cluster, time, run } = await open(insertMegabytes(1, 15));
   await cluster.setKnob("placement_frozen", "true");
   const startMs = time.nowMs;
@@ -84,7 +85,7 @@ test("the writes of many clients of one node queue for longer than one of them m
   const { time, send, run } = await open();
   const loads = Array.from({ length: 16 }, (_, id) => send(2, insertMegabytes(id, 1.5)));
   expect((await time.run(Promise.all(loads))).filter((tag) => tag !== "INSERT 0 1")).toEqual([]);
-  expect(await run(1, "SELECT count(*) FROM large")).toContain("16");
+  expect(await run(1, "SELECT count(*) FROM large")).toContain("\n16\n");
 });
 
 test("an index is filled in pieces that arrive in time", async () => {
@@ -106,4 +107,17 @@ test("a leaseholder that is cut off in a congestion is not waited for", async ()
   const startMs = time.nowMs;
   expect(await time.run(send(2, "UPDATE small SET n = n + 1"))).toBe("UPDATE 1");
   expect(time.nowMs - startMs).toBeLessThan(8_000);
+});
+
+test.each([
+  ["after two attempts of two minutes", "0", 240_000, 241_000],
+  ["by statement_timeout", "5s", 5_000, 6_000],
+])("the wait for a commit that queues ends %s", async (_, timeout, fromMs, toMs) => {
+  const { time, network, run } = await open();
+  network.setFaults({ ...thinLink, bytesPerSecond: 5_000 });
+  const startMs = time.nowMs;
+  const text = `SET statement_timeout = '${timeout}'; ${insertMegabytes(1, 1)}`;
+  expect(await run(1, text)).toContain("ERROR: 40003");
+  expect(time.nowMs - startMs).toBeGreaterThanOrEqual(fromMs);
+  expect(time.nowMs - startMs).toBeLessThan(toMs);
 });
