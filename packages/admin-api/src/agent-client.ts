@@ -1,12 +1,6 @@
 import { once } from "node:events";
 import type { DescMessage, DescMethodUnary } from "@bufbuild/protobuf";
-import {
-  Metadata,
-  status,
-  type ChannelOptions,
-  type Client,
-  type ServiceError,
-} from "@grpc/grpc-js";
+import { Metadata, status, type ChannelOptions, type ServiceError } from "@grpc/grpc-js";
 import { whyNotConnected } from "./connection-failure.ts";
 import type {
   AgentApi,
@@ -19,7 +13,8 @@ import type {
   Lead,
 } from "./agent.ts";
 import { AgentService } from "./gen/holofusion/agent/v1/agent_pb.js";
-import { newClient, type ClientTls } from "./transport.ts";
+import { LastingChannel } from "./lasting-channel.ts";
+import type { ClientTls } from "./transport.ts";
 import { refusalFromBytes, releaseFromWire, stepToWire, viewFromWire } from "./wire/agent.ts";
 import { definitionOf, type Said } from "./wire/methods.ts";
 
@@ -52,10 +47,6 @@ const stepMsMax = 900_000;
 const channel: ChannelOptions = {
   // Records of several runs.
   "grpc.max_receive_message_length": 64 * 1024 * 1024,
-  // An agent that was replaced is to be heard at once, not when the wait between attempts has grown.
-  "grpc.initial_reconnect_backoff_ms": 200,
-  "grpc.min_reconnect_backoff_ms": 200,
-  "grpc.max_reconnect_backoff_ms": 900,
 };
 /** Well below the 4 MiB that a message may have. */
 const partBytes = 1024 * 1024;
@@ -64,12 +55,12 @@ const partBytes = 1024 * 1024;
 export class AgentClient implements AgentApi {
   readonly target: string;
   readonly #timeoutMs: number;
-  readonly #client: Client;
+  readonly #channel: LastingChannel;
 
   constructor({ target, timeoutMs, tls }: AgentClientOptions) {
     this.target = target;
     this.#timeoutMs = timeoutMs;
-    this.#client = newClient(target, tls, channel);
+    this.#channel = new LastingChannel(target, tls, channel);
   }
 
   async observe(): Promise<AgentView> {
@@ -88,7 +79,7 @@ export class AgentClient implements AgentApi {
     const { path, requestSerialize, responseDeserialize } = definitionOf(methods.install);
     const answered = new AbortController();
     const answer = new Promise<Said<typeof methods.install.output>>((resolve, reject) => {
-      const call = this.#client.makeClientStreamRequest(
+      const call = this.#channel.client.makeClientStreamRequest(
         path,
         requestSerialize,
         responseDeserialize,
@@ -140,7 +131,7 @@ export class AgentClient implements AgentApi {
   }
 
   close(): void {
-    this.#client.close();
+    this.#channel.close();
   }
 
   #ask<Input extends DescMessage, Output extends DescMessage>(
@@ -150,7 +141,7 @@ export class AgentClient implements AgentApi {
   ): Promise<Said<Output>> {
     const { path, requestSerialize, responseDeserialize } = definitionOf(method);
     return new Promise((resolve, reject) => {
-      this.#client.makeUnaryRequest(
+      this.#channel.client.makeUnaryRequest(
         path,
         requestSerialize,
         responseDeserialize,

@@ -1,12 +1,6 @@
 import { whyNotConnected } from "./connection-failure.ts";
 import type { DescMessage, DescMethodServerStreaming, DescMethodUnary } from "@bufbuild/protobuf";
-import {
-  Metadata,
-  status,
-  type ChannelOptions,
-  type Client,
-  type ServiceError,
-} from "@grpc/grpc-js";
+import { Metadata, status, type ChannelOptions, type ServiceError } from "@grpc/grpc-js";
 import type { Action, ActionPlan, ApplyRequest, ApplyResult } from "./action.ts";
 import type { ClusterAdmission } from "./admission.ts";
 import type { AdminApi, TopologyOptions, WatchOptions } from "./api.ts";
@@ -19,7 +13,8 @@ import type { OperationList } from "./operation.ts";
 import type { RangeDetail, RangePage, RangeQuery } from "./range.ts";
 import type { LockList, SessionList, StatementView } from "./session.ts";
 import type { HealthCheck, MetricReading, NodeView, Topology } from "./topology.ts";
-import { newClient, type ClientTls } from "./transport.ts";
+import { LastingChannel } from "./lasting-channel.ts";
+import type { ClientTls } from "./transport.ts";
 import {
   actionToWire,
   applyRequestToWire,
@@ -80,14 +75,14 @@ const answerBytesMax = 64 * 1024 * 1024;
 export class AdminClient implements AdminApi {
   readonly target: string;
   readonly #timeoutMs: number;
-  readonly #client: Client;
+  readonly #channel: LastingChannel;
 
-  constructor({ target, timeoutMs, tls, channel }: AdminClientOptions, client?: Client) {
+  constructor({ target, timeoutMs, tls, channel }: AdminClientOptions, shared?: LastingChannel) {
     this.target = target;
     this.#timeoutMs = timeoutMs;
-    this.#client =
-      client ??
-      newClient(target, tls, {
+    this.#channel =
+      shared ??
+      new LastingChannel(target, tls, {
         ...channel,
         "grpc.max_receive_message_length": answerBytesMax,
       });
@@ -95,7 +90,7 @@ export class AdminClient implements AdminApi {
 
   /** The same node over the same connection, with another time to answer. */
   within(timeoutMs: number): AdminClient {
-    return new AdminClient({ target: this.target, timeoutMs, tls: undefined }, this.#client);
+    return new AdminClient({ target: this.target, timeoutMs, tls: undefined }, this.#channel);
   }
 
   node(): Promise<NodeView> {
@@ -202,7 +197,7 @@ export class AdminClient implements AdminApi {
   }
 
   close(): void {
-    this.#client.close();
+    this.#channel.close();
   }
 
   /** Undefined when there is no such thing. */
@@ -226,7 +221,7 @@ export class AdminClient implements AdminApi {
   ): Promise<Answer> {
     const { path, requestSerialize, responseDeserialize } = definitionOf(method);
     return new Promise((resolve, reject) => {
-      this.#client.makeUnaryRequest(
+      this.#channel.client.makeUnaryRequest(
         path,
         requestSerialize,
         responseDeserialize,
@@ -251,7 +246,7 @@ export class AdminClient implements AdminApi {
     request: Said<Input>,
   ) {
     const { path, requestSerialize, responseDeserialize } = definitionOf(method);
-    return this.#client.makeServerStreamRequest(
+    return this.#channel.client.makeServerStreamRequest(
       path,
       requestSerialize,
       responseDeserialize,

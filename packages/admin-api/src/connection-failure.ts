@@ -1,4 +1,6 @@
 /** The part of grpc-js's message that says why there is no connection, such as `connect ECONNREFUSED 127.0.0.1:1`. */
 export function whyNotConnected(details: string): string {
+  // That is how a LastingChannel gives an attempt up.
+  if (details === "Channel closed before call started") return "the connection was not accepted";
   return /Last error: (?:Error: )?(.+?)\.? Resolution note:/.exec(details)?.[1] ?? details;
 }

@@ -1,6 +1,7 @@
 import { isIP } from "node:net";
 import { checkServerIdentity } from "node:tls";
 import { ChannelCredentials, Client, type ChannelOptions } from "@grpc/grpc-js";
+import { namedTarget } from "./name-resolver.ts";
 
 /** What a client shows and checks, all PEM; the key pair may be absent where the server asks for none. */
 export interface ClientTls {
@@ -15,24 +16,38 @@ export interface ClientTls {
  */
 const nameForAddresses = "holo-fusion.invalid";
 
-/** Under TLS, the server's certificate has to be for the host in `target`, a name or an address. */
+/** Nodes, agents and their operators talk directly. A machine's `https_proxy` is its way to the internet, and grpc-js would use it. */
+const direct: ChannelOptions = { "grpc.enable_http_proxy": 0 };
+
+/** The host of `name:port`. Undefined for an IP address, and for the other forms that grpc-js knows. */
+export function nameIn(target: string): string | undefined {
+  const host = /^([^:/[\]]+):\d+$/.exec(target)?.[1];
+  return host !== undefined && isIP(host) === 0 ? host : undefined;
+}
+
+/**
+ * Under TLS, the server's certificate has to be for the host in `target`, a name or an address. `ipAddress` chooses among those of a name.
+ */
 export function newClient(
   target: string,
   tls: ClientTls | undefined,
-  options: ChannelOptions = {},
+  given: ChannelOptions = {},
+  ipAddress?: string,
 ): Client {
-  if (tls === undefined) return new Client(target, ChannelCredentials.createInsecure(), options);
+  const options = { ...direct, ...given };
+  const dialled = nameIn(target) === undefined ? target : namedTarget(target, ipAddress);
+  if (tls === undefined) return new Client(dialled, ChannelCredentials.createInsecure(), options);
   const pems = [
     Buffer.from(tls.caPem),
     tls.keyPem === undefined ? null : Buffer.from(tls.keyPem),
     tls.certificatePem === undefined ? null : Buffer.from(tls.certificatePem),
   ] as const;
   const host = target.replace(/:\d+$/, "").replace(/^\[(.*)\]$/, "$1");
-  if (isIP(host) === 0) return new Client(target, ChannelCredentials.createSsl(...pems), options);
+  if (isIP(host) === 0) return new Client(dialled, ChannelCredentials.createSsl(...pems), options);
   const credentials = ChannelCredentials.createSsl(...pems, {
     checkServerIdentity: (_sent, certificate) => checkServerIdentity(host, certificate),
   });
-  return new Client(target, credentials, {
+  return new Client(dialled, credentials, {
     ...options,
     "grpc.ssl_target_name_override": nameForAddresses,
   });

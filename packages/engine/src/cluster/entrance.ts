@@ -112,8 +112,7 @@ export class Entrance {
       signal?.throwIfAborted();
       const refusal = error instanceof JoinRefused ? error : undefined;
       const isForeign = refusal?.reason === "otherCluster" && clusterId !== undefined;
-      const mayChange = refusal?.reason === "unavailable" || refusal?.reason === "noCluster";
-      if (refusal !== undefined && !mayChange && !isForeign) throw refusal;
+      if (refusal !== undefined && !refusal.mayChange && !isForeign) throw refusal;
       const reason = error instanceof Error ? error.message : String(error);
       if (this.#told.get(address) !== reason) {
         this.#told.set(address, reason);

@@ -61,4 +61,9 @@ export class JoinRefused extends Error {
     super(message);
     this.reason = reason;
   }
+
+  /** The same member may say something else later. */
+  get mayChange(): boolean {
+    return this.reason === "unavailable" || this.reason === "noCluster";
+  }
 }

@@ -13,7 +13,8 @@ import {
   type JoinServer,
 } from "#cluster/join.ts";
 import type { Clock, Runtime } from "#runtime/ports.ts";
-import { newClient, type ClientTls } from "@holo-fusion/admin-api/transport";
+import { addressesOf } from "@holo-fusion/admin-api/host-addresses";
+import { nameIn, newClient, type ClientTls } from "@holo-fusion/admin-api/transport";
 import { channelOptions } from "./transport-security.ts";
 
 /** Trailer that carries a refusal's reason; the status code alone is too coarse. */
@@ -44,8 +45,42 @@ export class GrpcJoinClient implements JoinClient {
     this.#timeoutMs = options.timeoutMs;
   }
 
+  /**
+   * A name may stand for several members, this node among them, so each of its IP addresses is asked until one lets this node in or refuses for good.
+   * There is no cluster only if all addresses of one family say so: a node need not listen on both IPv4 and IPv6.
+   */
   async join(address: string, request: JoinRequest): Promise<JoinResponse> {
-    const client = newClient(address, this.#tls, channelOptions);
+    const name = nameIn(address);
+    if (name === undefined) return await this.#ask(address, request);
+    const startedAtMs = this.#clock.monotonicMs();
+    const failures: { readonly isIpv6: boolean; readonly error: unknown }[] = [];
+    for (const ipAddress of await this.#addressesOf(name)) {
+      // The member compares this time with its own.
+      const wallMs = request.wallMs + (this.#clock.monotonicMs() - startedAtMs);
+      try {
+        return await this.#ask(address, { ...request, wallMs }, ipAddress);
+      } catch (error) {
+        if (error instanceof JoinRefused && !error.mayChange) throw error;
+        failures.push({ isIpv6: ipAddress.includes(":"), error });
+      }
+    }
+    const unsure = failures.filter(
+      ({ error }) => !(error instanceof JoinRefused && error.reason === "noCluster"),
+    );
+    const sure = failures.find(({ isIpv6 }) => unsure.every((other) => other.isIpv6 !== isIpv6));
+    throw (sure ?? unsure[0])?.error;
+  }
+
+  async #addressesOf(name: string): Promise<readonly string[]> {
+    const late = Promise.withResolvers<never>();
+    const cancel = this.#clock.after(this.#timeoutMs, () => {
+      late.reject(new Error(`the name service gave no answer for ${name} in time`));
+    });
+    return await Promise.race([addressesOf(name), late.promise]).finally(cancel);
+  }
+
+  async #ask(address: string, request: JoinRequest, ipAddress?: string): Promise<JoinResponse> {
+    const client = newClient(address, this.#tls, channelOptions, ipAddress);
     try {
       const response = await new Promise<JoinResponseMessage>((resolve, reject) => {
         client.makeUnaryRequest(
@@ -125,8 +160,7 @@ export function joinHandler(
         if (error instanceof JoinRefused) {
           const metadata = new Metadata();
           metadata.set(reasonKey, error.reason);
-          const mayChange = error.reason === "unavailable" || error.reason === "noCluster";
-          const code = mayChange ? status.UNAVAILABLE : status.FAILED_PRECONDITION;
+          const code = error.mayChange ? status.UNAVAILABLE : status.FAILED_PRECONDITION;
           callback({ code, details: error.message, metadata });
           return;
         }

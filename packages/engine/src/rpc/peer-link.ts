@@ -1,4 +1,5 @@
 import { Metadata, type Client, type ClientDuplexStream } from "@grpc/grpc-js";
+import { whyNotConnected } from "@holo-fusion/admin-api/connection-failure";
 import { newClient, type ClientTls } from "@holo-fusion/admin-api/transport";
 import { piecesLength, type Pieces } from "#base/pieces.ts";
 import { shortFrameBytesMax } from "#runtime/frame-limit.ts";
@@ -63,6 +64,8 @@ const backoffMsMax = 500;
 const strangerBackoffMs = 10_000;
 /** So often is told that the same other node still answers there. */
 const strangerToldEveryMs = 6 * 3_600_000;
+/** Some reasons have a time or a port in their text, and so never repeat. */
+const toldReasonsMax = 5;
 /** An attempt that is not answered in this time is given up. */
 const dialTimeoutMs = 3_000;
 /** Ten heartbeats. The server takes three times as long to find that a peer's streams are dead. */
@@ -101,6 +104,7 @@ export class PeerLink {
   #failureCount = 0;
   #cancelTimer: Cancel = () => {};
   #isFlushPending = false;
+  readonly #toldReasons = new Set<string>();
   /** The other node that was last told of. */
   #stranger: { readonly found: string; readonly toldAtMs: number } | undefined;
 
@@ -282,11 +286,25 @@ export class PeerLink {
     this.#runtime.log.warn("another node answers at a peer's address", fields);
   }
 
+  /** An unknown name or a wrong certificate shows nowhere else. Each reason is told once while the peer is away. */
+  #tellOfLoss(reason: string): void {
+    const { log } = this.#runtime;
+    const fields = { peer: this.#options.peer, address: this.#address, reason };
+    const told = this.#toldReasons;
+    if (this.#isDialledUp) {
+      told.clear();
+      log.info("peer is out of reach", fields);
+    } else if (told.has(reason) || told.size === toldReasonsMax) {
+      log.debug("peer cannot be dialled", fields);
+    } else {
+      told.add(reason);
+      log.info("peer cannot be dialled", fields);
+    }
+  }
+
   #lost(client: Client, reason: string, backoffMs = backoffMsMax): void {
     if (client !== this.#client || this.#isClosed) return;
-    const fields = { peer: this.#options.peer, address: this.#address, reason };
-    if (this.#isDialledUp) this.#runtime.log.info("peer is out of reach", fields);
-    else this.#runtime.log.debug("peer cannot be dialled", fields);
+    this.#tellOfLoss(whyNotConnected(reason));
     this.#hasEverFailed = true;
     const silentMs = this.#runtime.clock.monotonicMs() - this.#acceptedHeardAtMs;
     if (silentMs > acceptedSilenceMsMax) this.#areAcceptedSilent = true;

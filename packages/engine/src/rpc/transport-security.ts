@@ -32,7 +32,6 @@ export const channelOptions: ChannelOptions = {
   "grpc-node.max_session_memory": 64,
   "grpc.keepalive_time_ms": 5_000,
   "grpc.keepalive_timeout_ms": 3_000,
-  "grpc.enable_http_proxy": 0,
   "grpc.enable_channelz": 0,
   // Each attempt has its own connection: how long to wait before the next one is our decision.
   "grpc.use_local_subchannel_pool": 1,

@@ -23,12 +23,6 @@ export function connectNode(target: string, tls: TlsFiles | undefined): AdminCli
             certificatePem: readFileSync(tls.cert, "utf8"),
             keyPem: readFileSync(tls.key, "utf8"),
           },
-    channel: {
-      // A node that comes back is to be seen within a second, so the wait between attempts stays short.
-      "grpc.initial_reconnect_backoff_ms": 200,
-      "grpc.min_reconnect_backoff_ms": 200,
-      "grpc.max_reconnect_backoff_ms": 900,
-    },
   });
 }
 
