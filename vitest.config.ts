@@ -2,10 +2,13 @@ import { defineConfig } from "vitest/config";
 
 /**
  * Tests of the engine that need a process of their own. The others share the modules of their worker: to load the engine for
- * each file would take a third of the time. These open real stores. An environment of lmdb that is left open, as after a
- * failed write, hangs the process in which its memory is collected.
+ * each file would take a third of the time. Most open real stores. An environment of lmdb that is left open, as after a
+ * failed write, hangs the process in which its memory is collected. One measures the memory of its process.
  */
-const isolated = ["packages/engine/src/storage/{lmdb-store,packed-store,store}.test.ts"];
+const isolated = [
+  "packages/engine/src/storage/{lmdb-store,packed-store,store}.test.ts",
+  "packages/engine/src/runtime/real/own-memory.test.ts",
+];
 
 /** Whole nodes in the process of the test. They close their stores, so they can share workers among themselves. */
 const wholeNodes = [

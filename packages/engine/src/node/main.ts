@@ -5,12 +5,13 @@ import { ClockError } from "#range/hlc-clock.ts";
 import { AddressInUse } from "#runtime/address-in-use.ts";
 import { FileDisk } from "#runtime/real/file-disk.ts";
 import { FolderInUse, lockFolder } from "#runtime/real/folder-lock.ts";
-import { glibcAllocator, trimWhenIdle } from "#runtime/real/freed-memory.ts";
+import { trimWhenIdle, trimWhenTight } from "#runtime/real/freed-memory.ts";
 import { NodeSockets } from "#runtime/real/node-sockets.ts";
 import { pathOfStandardError } from "#runtime/real/log-path.ts";
 import { sessionsMax } from "#runtime/real/open-files.ts";
 import { PinoLog } from "#runtime/real/pino-log.ts";
 import { closeToOthers, isExposed } from "#runtime/real/permissions.ts";
+import { systemBytes } from "#runtime/real/v8-heap.ts";
 import { cpuMicros, ProcessMeter } from "#runtime/real/process-meter.ts";
 import { PromMetrics } from "#runtime/real/prom-metrics.ts";
 import { fatalExitCode, realRuntime } from "#runtime/real/real-runtime.ts";
@@ -62,6 +63,9 @@ ${describeKnobs()}
 Exit codes: 0 stopped, 1 could not start, 2 wrong setting or release, ${fatalExitCode} stopped to protect its data.
 `;
 
+/** A machine of 1 GiB has a little more than this left beside its kernel. */
+const smallSystemBytes = 900 * 2 ** 20;
+
 /** A terminal and a wrapper both pass one Ctrl-C on: what comes this soon is the same request. */
 const sameSignalMs = 500;
 
@@ -98,6 +102,10 @@ async function run(program: Program, config: NodeConfig): Promise<void> {
     const warning = `the limit of open files (ulimit -n) leaves room for only ${sessionsMax} SQL sessions`;
     runtime.log.warn("settings", { warning });
   }
+  if (systemBytes() < smallSystemBytes) {
+    const warning = `the machine or container has ${Math.round(systemBytes() / 2 ** 20)} MiB of memory; with less than 1 GiB, the system may end the node during a large load`;
+    runtime.log.warn("settings", { warning });
+  }
 
   const starting = new AbortController();
   let node: Node | undefined;
@@ -122,7 +130,9 @@ async function run(program: Program, config: NodeConfig): Promise<void> {
   program.onReload?.(() => {
     reload(secrets, runtime.log);
   });
+  const meter = new ProcessMeter();
   const world = openWorld(config, runtime, secrets, {
+    meter,
     logPath: await pathOfStandardError(),
     log,
     release: program.release ?? unreleased,
@@ -135,8 +145,10 @@ async function run(program: Program, config: NodeConfig): Promise<void> {
     throw error;
   }
   if (isStopping) await stop(node, program);
-  const allocator = glibcAllocator();
-  if (allocator !== undefined) trimWhenIdle(runtime.clock, allocator, () => cpuMicros() / 1_000);
+  const { allocator, ownMemory } = meter;
+  if (allocator === undefined) return;
+  trimWhenIdle(runtime.clock, allocator, () => cpuMicros() / 1_000);
+  trimWhenTight(runtime.clock, allocator, () => ownMemory.fraction);
 }
 
 /** A signal came while the node was starting. */
@@ -185,17 +197,16 @@ function openWorld(
   config: NodeConfig,
   runtime: NodeWorld["runtime"],
   secrets: SecretFiles,
-  own: { readonly logPath: string; readonly log: PinoLog; readonly release: Release },
+  own: Pick<NodeWorld, "meter" | "release"> & { readonly logPath: string; readonly log: PinoLog },
 ): NodeWorld {
   const disk = new FileDisk(config.dataFolder);
-  const meter = new ProcessMeter();
   return {
     release: own.release,
     runtime,
     disk,
     sockets: new NodeSockets(),
     sessionsMax,
-    meter,
+    meter: own.meter,
     lockDataFolder() {
       const release = lockFolder(disk.root, (problem) => {
         runtime.log.warn(problem);

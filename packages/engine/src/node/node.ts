@@ -163,6 +163,7 @@ async function open(context: StartContext, signal: AbortSignal): Promise<Node> {
     heapFraction: () => meter.heap.fraction,
     heapWatch: new HeapWatch(meter.heap, runtime.clock),
     bufferWatch: new HeapWatch(new V8Buffers(() => bufferBytesMax(values)), runtime.clock),
+    ownMemoryWatch: new HeapWatch(meter.ownMemory, runtime.clock),
     spill: await SpillSpace.open({
       disk: world.disk,
       knobs: values,

@@ -15,6 +15,8 @@ import type { CloseStack } from "./close-stack.ts";
 export interface Meter {
   readonly startedAtMs: number;
   readonly heap: Heap;
+  /** All memory of the process, of what its machine or container has. */
+  readonly ownMemory: Heap;
   read(): {
     readonly residentBytes: number;
     readonly cpuSeconds: number;

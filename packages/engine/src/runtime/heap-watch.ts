@@ -1,6 +1,6 @@
 import type { Clock } from "./ports.ts";
 
-/** The heap of the process, or the room for its buffers. When it is full, the process ends. */
+/** The heap of the process, the room for its buffers, or all of its memory. When it is full, the process ends. */
 export interface Heap {
   /** Of what it may grow to, garbage included. */
   readonly fraction: number;
@@ -31,6 +31,11 @@ export class HeapWatch {
   constructor(heap: Heap, clock: Pick<Clock, "monotonicMs">) {
     this.#heap = heap;
     this.#clock = clock;
+  }
+
+  /** Garbage included. It asks for no collection. */
+  get fraction(): number {
+    return this.#heap.fraction;
   }
 
   /** True once for each full collection that has left more than this. It asks for none. */

@@ -8,6 +8,7 @@ import { simRuntime } from "#runtime/sim/sim-runtime.ts";
 import { SpillSpace } from "#runtime/spill-space.ts";
 import { MemoryKv } from "./memory-kv.ts";
 import { SqlClient } from "./sql-client.ts";
+import type { MemoryWatches } from "#sql/execute/memory-account.ts";
 import type { Session } from "#sql/session/protocol.ts";
 import { createSessionFactory } from "#sql/session/session-factory.ts";
 
@@ -24,6 +25,7 @@ export async function openSpillingSession(
   given: Partial<KnobValues> = {},
   freeBytes = 2 ** 40,
   leftBehind: readonly string[] = [],
+  watches: MemoryWatches = {},
 ): Promise<SpillingSession> {
   const root = mkdtempSync(join(tmpdir(), "holo-spill-"));
   onTestFinished(() => rmSync(root, { recursive: true }));
@@ -40,6 +42,7 @@ export async function openSpillingSession(
     version: "0.1.0",
     knobs,
     spill,
+    ...watches,
   });
   const session = await new SqlClient(factory).connect();
   return { session, spill, folder, files: () => (existsSync(folder) ? readdirSync(folder) : []) };

@@ -1,6 +1,6 @@
 import { expect, test, vi } from "vitest";
 import { SimClock } from "#runtime/sim/sim-clock.ts";
-import { glibcAllocator, trimWhenIdle } from "./freed-memory.ts";
+import { glibcAllocator, trimWhenIdle, trimWhenTight } from "./freed-memory.ts";
 import { V8Heap } from "./v8-heap.ts";
 
 const megabyte = 2 ** 20;
@@ -29,6 +29,25 @@ test("the allocator is trimmed once for each gain, and only while the process is
   // A gain is measured from the least that there has been since.
   expect(await trimsAfter({ usedMb: 50 })).toBe(2);
   expect(await trimsAfter({ freedMb: 100 })).toBe(3);
+  stop();
+});
+
+test("a busy process is trimmed once it has more than half of the machine's memory", async () => {
+  const clock = new SimClock();
+  const memory = { usedMb: 200, freedMb: 0 };
+  const allocator = {
+    slackBytes: () => memory.freedMb * megabyte,
+    trim: () => void (memory.freedMb = 0),
+  };
+  const stop = trimWhenTight(clock, allocator, () => (memory.usedMb + memory.freedMb) / 1_000);
+  const freedMbAfter = async (change: Partial<typeof memory>) => {
+    Object.assign(memory, change);
+    await clock.run(clock.sleep(1_000));
+    return memory.freedMb;
+  };
+  expect(await freedMbAfter({ freedMb: 250 })).toBe(250);
+  expect(await freedMbAfter({ usedMb: 300 })).toBe(0);
+  expect(await freedMbAfter({ usedMb: 600, freedMb: 10 })).toBe(10);
   stop();
 });
 

@@ -1,6 +1,6 @@
-import { openSync, readSync } from "node:fs";
 import { getHeapStatistics } from "node:v8";
 import type { Cancel, Clock } from "#runtime/ports.ts";
+import { ownBytes } from "./own-memory.ts";
 
 /** The C library's allocator, from which all buffers come. */
 export interface Allocator {
@@ -13,6 +13,8 @@ export interface Allocator {
 const periodMs = 10_000;
 /** Share of one core. A process that uses more would soon need the memory again, and has clients who would feel the pause. */
 const idleCpuFraction = 0.1;
+const tightPeriodMs = 500;
+const tightFraction = 0.5;
 const gainBytesMin = 24 * 2 ** 20;
 
 /**
@@ -20,18 +22,32 @@ const gainBytesMin = 24 * 2 ** 20;
  * a million rows that was 430 MB. So the allocator is trimmed whenever the process is idle and there is enough to gain.
  */
 export function trimWhenIdle(clock: Clock, allocator: Allocator, cpuMs: () => number): Cancel {
-  let slackBytesLeast = allocator.slackBytes();
+  const trim = trimForGain(allocator);
   let cpuMsBefore = cpuMs();
   return clock.every(periodMs, () => {
     const usedMs = cpuMs() - cpuMsBefore;
     cpuMsBefore += usedMs;
-    if (usedMs > idleCpuFraction * periodMs) return;
+    if (usedMs <= idleCpuFraction * periodMs) trim();
+  });
+}
+
+/** A busy process is trimmed too once it has half of its machine's or container's memory. Its heap cannot use what the allocator keeps. */
+export function trimWhenTight(clock: Clock, allocator: Allocator, fraction: () => number): Cancel {
+  const trim = trimForGain(allocator);
+  return clock.every(tightPeriodMs, () => {
+    if (fraction() > tightFraction) trim();
+  });
+}
+
+function trimForGain(allocator: Allocator): () => void {
+  let slackBytesLeast = allocator.slackBytes();
+  return () => {
     const slackBytes = allocator.slackBytes();
     slackBytesLeast = Math.min(slackBytesLeast, slackBytes);
     if (slackBytes - slackBytesLeast < gainBytesMin) return;
     allocator.trim();
     slackBytesLeast = allocator.slackBytes();
-  });
+  };
 }
 
 /** Undefined with another C library, and where Node.js may not call native code. */
@@ -41,9 +57,8 @@ export function glibcAllocator(): Allocator | undefined {
     const { functions } = loadFfi().dlopen(null, {
       malloc_trim: { arguments: ["u64"], return: "i32" },
     });
-    // It stays open: a node that has run out of files must not end for this.
-    const status = openSync("/proc/self/status", "r");
-    return { slackBytes: () => slackBytes(status), trim: () => void functions.malloc_trim(0n) };
+    if (ownBytes() === undefined) return undefined;
+    return { slackBytes, trim: () => void functions.malloc_trim(0n) };
   } catch {
     return undefined;
   }
@@ -60,10 +75,7 @@ function loadFfi() {
   }
 }
 
-function slackBytes(status: number): number {
-  const bytes = Buffer.allocUnsafe(4_096);
-  const text = bytes.toString("latin1", 0, readSync(status, bytes, { position: 0 }));
-  const ownKb = /^RssAnon:\s+(\d+) kB/m.exec(text)?.[1];
+function slackBytes(): number {
   const { total_physical_size: heapBytes, external_memory: bufferBytes } = getHeapStatistics();
-  return Number(ownKb ?? 0) * 1024 - heapBytes - bufferBytes;
+  return (ownBytes() ?? 0) - heapBytes - bufferBytes;
 }

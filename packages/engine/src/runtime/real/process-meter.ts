@@ -1,4 +1,6 @@
 import { monitorEventLoopDelay, type Histogram } from "node:perf_hooks";
+import { glibcAllocator } from "./freed-memory.ts";
+import { OwnMemory } from "./own-memory.ts";
 import { V8Heap } from "./v8-heap.ts";
 
 /** What the operating system and the event loop report about this process. */
@@ -21,6 +23,8 @@ const idleCpuFraction = 0.05;
 export class ProcessMeter {
   readonly startedAtMs = Date.now() - process.uptime() * 1_000;
   readonly heap = new V8Heap();
+  readonly allocator = glibcAllocator();
+  readonly ownMemory = new OwnMemory(() => this.allocator?.trim());
   readonly #histogram = monitorEventLoopDelay({ resolution: resolutionMs });
   #previousP99Ms = 0;
   #windowStartedAtMs = performance.now();

@@ -9,7 +9,7 @@ const pageWasteMax = 1.5;
 let gc: ((options?: { readonly type: "minor" }) => void) | undefined;
 
 /** Memory that only a full collection frees for certain. It lives as long as the process. */
-abstract class CollectedMemory implements Heap {
+export abstract class CollectedMemory implements Heap {
   #survivedFraction = 0;
   /** Only a full collection finalises an object. An observer of collections would be called for each small one, too. */
   readonly #collections = new FinalizationRegistry<undefined>(() => {
@@ -29,6 +29,11 @@ abstract class CollectedMemory implements Heap {
   }
 
   collect(): void {
+    this.free();
+    this.#survivedFraction = this.fraction;
+  }
+
+  protected free(): void {
     if (gc === undefined) {
       setFlagsFromString("--expose-gc");
       gc = runInNewContext("gc") as NonNullable<typeof gc>;
@@ -36,7 +41,6 @@ abstract class CollectedMemory implements Heap {
     gc();
     // Another thread frees the buffers, and the next collection waits for it.
     gc({ type: "minor" });
-    this.#survivedFraction = this.fraction;
   }
 }
 
@@ -67,11 +71,15 @@ export function oldSpaceBytesIn(options: string): number | undefined {
   return Number(given?.[1]) * 2 ** 20 || undefined;
 }
 
+/** What the machine or the container has. Node.js reports no limit of a container as 0, or as 2^64. */
+export function systemBytes(): number {
+  return Math.min(totalmem(), process.constrainedMemory() || Infinity);
+}
+
 /** The bytes of buffers, which lie outside the heap. V8 sets them no limit, so the system would end the process. */
 export class V8Buffers extends CollectedMemory {
   readonly #bytesMax: () => number;
-  /** Node.js reports no limit of a container as 0, or as 2^64. */
-  readonly #systemBytes = Math.min(totalmem(), process.constrainedMemory() || Infinity);
+  readonly #systemBytes = systemBytes();
 
   constructor(bytesMax: () => number) {
     super();

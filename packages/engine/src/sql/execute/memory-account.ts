@@ -36,6 +36,8 @@ export interface MemoryWatches {
   readonly heapWatch?: HeapWatch | undefined;
   /** Absent: there is always room for buffers. */
   readonly bufferWatch?: HeapWatch | undefined;
+  /** Absent: the machine has room for both. */
+  readonly ownMemoryWatch?: HeapWatch | undefined;
 }
 
 /** What the log, unflushed writes, caches and messages may have in buffers, with room to spare. */
@@ -57,6 +59,7 @@ export class NodeMemory {
   readonly #heapFraction: () => number;
   readonly #heap: Pick<HeapWatch, "isFullerThan" | "hasJustExceeded">;
   readonly #buffers: Pick<HeapWatch, "isFullerThan"> | undefined;
+  readonly #own: HeapWatch | undefined;
   #bytes = 0;
   /** Statements that got 53200. */
   refusals = 0;
@@ -64,9 +67,10 @@ export class NodeMemory {
   constructor(
     knobs: Pick<KnobValues, "statementMemoryBytesMax">,
     heapFraction: () => number,
-    { heapWatch, bufferWatch }: MemoryWatches = {},
+    { heapWatch, bufferWatch, ownMemoryWatch }: MemoryWatches = {},
   ) {
     this.#buffers = bufferWatch;
+    this.#own = ownMemoryWatch;
     this.#knobs = knobs;
     this.#heapFraction = heapFraction;
     this.#heap = heapWatch ?? {
@@ -85,7 +89,9 @@ export class NodeMemory {
 
   get isTight(): boolean {
     return (
-      this.#bytes > this.bytesMax * roomyFraction || this.#heapFraction() > heapLimits.spilling
+      this.#bytes > this.bytesMax * roomyFraction ||
+      this.#heapFraction() > heapLimits.spilling ||
+      (this.#own?.fraction ?? 0) > heapLimits.spilling
     );
   }
 
@@ -101,12 +107,18 @@ export class NodeMemory {
     this.#bytes += bytes;
   }
 
-  /** 53200 when the heap, or the room for buffers, is too full for these. It catches what no estimate has counted. */
+  /** 53200 when the heap, the room for buffers or the machine is too full for these. It catches what no estimate has counted. */
   requireHeapFor(work: "largeStatements" | "shortStatements"): void {
     if (this.#buffers?.isFullerThan(heapLimits[work]) === true) {
       this.refuse(
         "The node's process has nearly as many bytes in buffers as it may.",
         "Try again when others have ended, or raise HOLO_FUSION_STATEMENT_MEMORY_BYTES_MAX if the machine has the memory.",
+      );
+    }
+    if (this.#own?.isFullerThan(heapLimits[work]) === true) {
+      this.refuse(
+        "The node's process has nearly all the memory of its machine or container.",
+        "Try again when others have ended, or give the node more memory.",
       );
     }
     if (!this.#heap.isFullerThan(heapLimits[work])) return;
@@ -119,7 +131,9 @@ export class NodeMemory {
   /** Whether a long message of a client may arrive. The statements that are here already come first, since they give memory back. */
   takesMessage(): boolean {
     const limit = heapLimits.longMessages;
-    const isFull = this.#buffers?.isFullerThan(limit) === true || this.#heap.isFullerThan(limit);
+    const isFull = [this.#buffers, this.#own, this.#heap].some(
+      (watch) => watch?.isFullerThan(limit) === true,
+    );
     if (isFull) this.refusals++;
     return !isFull;
   }

@@ -1,7 +1,8 @@
-import { expect, test } from "vitest";
+import { expect, test, vi } from "vitest";
 import { HeapWatch } from "#runtime/heap-watch.ts";
 import { simRuntime } from "#runtime/sim/sim-runtime.ts";
 import { MemoryKv } from "#testing/memory-kv.ts";
+import { openSpillingSession } from "#testing/spilling-session.ts";
 import { runText, SqlClient } from "#testing/sql-client.ts";
 import type { Session } from "./protocol.ts";
 import { createSessionFactory } from "./session-factory.ts";
@@ -52,24 +53,44 @@ test.each<[string, Keep]>([
   },
 );
 
-test("a statement that makes long values gets 53200 while the room for buffers is full", async () => {
-  const runtime = simRuntime(1);
-  const buffers = { fraction: 0.9, survivedFraction: 0.9, collect() {} };
-  const parts = { kv: new MemoryKv(), runtime, nodeId: 1, version: "0.1.0" };
-  const bufferWatch = new HeapWatch(buffers, runtime.clock);
-  const node = new SqlClient(await createSessionFactory({ ...parts, bufferWatch }));
-  const session = await node.connect();
-  const text = "SELECT length(repeat('ab', 2000000 * g)::bytea) FROM generate_series(1, 1) g";
-  expect((await runText(session, text)).error).toMatchObject({
-    code: "53200",
-    fields: { detail: expect.stringContaining("buffers") },
-  });
-  expect((await runText(session, "SELECT 1")).error).toBeUndefined();
-  buffers.fraction = buffers.survivedFraction = 0.3;
-  expect((await runText(session, text)).results[0]?.rows).toEqual([["4000000"]]);
+test.each([
+  ["bufferWatch", "buffers"],
+  ["ownMemoryWatch", "machine or container"],
+])(
+  "a statement that makes long values gets 53200 while memory is full: %s",
+  async (watch, words) => {
+    const runtime = simRuntime(1);
+    const memory = { fraction: 0.9, survivedFraction: 0.9, collect() {} };
+    const parts = { kv: new MemoryKv(), runtime, nodeId: 1, version: "0.1.0" };
+    const watches = { [watch]: new HeapWatch(memory, runtime.clock) };
+    const node = new SqlClient(await createSessionFactory({ ...parts, ...watches }));
+    const session = await node.connect();
+    const text = "SELECT length(repeat('ab', 2000000 * g)::bytea) FROM generate_series(1, 1) g";
+    expect((await runText(session, text)).error).toMatchObject({
+      code: "53200",
+      fields: { detail: expect.stringContaining(words) },
+    });
+    expect((await runText(session, "SELECT 1")).error).toBeUndefined();
+    memory.fraction = memory.survivedFraction = 0.3;
+    expect((await runText(session, text)).results[0]?.rows).toEqual([["4000000"]]);
+  },
+);
+
+test("a sort goes to disk within its limits once the process has six tenths of its machine's memory", async () => {
+  const memory = { fraction: 0.59, survivedFraction: 0.59, collect() {} };
+  const ownMemoryWatch = new HeapWatch(memory, simRuntime(1).clock);
+  const knobs = { queryMemoryBytesMax: 2 ** 25 };
+  const { session, spill } = await openSpillingSession(knobs, 2 ** 40, [], { ownMemoryWatch });
+  const created = vi.spyOn(spill, "createFile");
+  const text = "SELECT g FROM generate_series(1, 20000) g ORDER BY md5(g::text)";
+  const inMemory = await runText(session, text);
+  expect(created).not.toHaveBeenCalled();
+  memory.fraction = 0.61;
+  expect(await runText(session, text)).toEqual(inMemory);
+  expect(created).toHaveBeenCalled();
 });
 
-test.each(["heapWatch", "bufferWatch"])(
+test.each(["heapWatch", "bufferWatch", "ownMemoryWatch"])(
   "long messages are refused from seven tenths of the memory on: %s",
   async (watch) => {
     const runtime = simRuntime(1);
