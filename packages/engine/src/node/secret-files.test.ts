@@ -49,6 +49,32 @@ test("a data folder that others could read is closed to them, with all that is i
   expect(modes).toEqual([0o700, 0o700, 0o600]);
 });
 
+const isRoot = process.getuid?.() === 0;
+
+/** Root may read and change everything. */
+function asOrdinaryUser<Result>(act: () => Result): Result {
+  if (isRoot) process.seteuid?.("nobody");
+  try {
+    return act();
+  } finally {
+    if (isRoot) process.seteuid?.(0);
+  }
+}
+
+test("a data folder may be a volume with a lost+found that the node cannot read", () => {
+  chmodSync(folder, 0o777);
+  mkdirSync(join(folder, "lost+found"), { mode: 0 });
+  const file = join(folder, "store.mdb");
+  const isClosedNow = asOrdinaryUser(() => {
+    writeFileSync(file, "", { mode: 0o644 });
+    return closeToOthers(folder);
+  });
+  chmodSync(join(folder, "lost+found"), 0o700);
+  expect(statSync(file).mode & 0o777).toBe(0o600);
+  // A folder of root's stays as it is, and the log must not say otherwise.
+  expect(isClosedNow).toBe(!isRoot);
+});
+
 test("a secret that others can read is exposed", () => {
   const file = join(folder, "users");
   writeFileSync(file, "");

@@ -5,16 +5,34 @@ const othersMask = 0o077;
 const rootId = 0;
 
 /**
- * Restricts a folder and its content to its own user: 0700 and 0600. Returns true if others had access
- * before. Leaves files of other owners unchanged.
+ * Restricts a folder and its content to its own user: 0700 and 0600. Returns true if others had access to the folder, and have none now.
+ * Leaves what belongs to others unchanged, such as a volume of root's, or the `lost+found` in it.
  */
 export function closeToOthers(folder: string): boolean {
-  const wasOpen = (fs.statSync(folder).mode & othersMask) !== 0;
+  const wasOpen = isOpenToOthers(folder);
+  tightenTree(folder);
+  return wasOpen && !isOpenToOthers(folder);
+}
+
+function isOpenToOthers(folder: string): boolean {
+  return (fs.statSync(folder).mode & othersMask) !== 0;
+}
+
+function tightenTree(folder: string): void {
   tighten(folder);
-  for (const entry of fs.readdirSync(folder, { withFileTypes: true, recursive: true })) {
-    if (entry.isFile() || entry.isDirectory()) tighten(path.join(entry.parentPath, entry.name));
+  for (const entry of readableEntries(folder)) {
+    const file = path.join(folder, entry.name);
+    if (entry.isDirectory()) tightenTree(file);
+    else if (entry.isFile()) tighten(file);
   }
-  return wasOpen;
+}
+
+function readableEntries(folder: string): readonly fs.Dirent[] {
+  try {
+    return fs.readdirSync(folder, { withFileTypes: true });
+  } catch {
+    return [];
+  }
 }
 
 function tighten(file: string): void {
