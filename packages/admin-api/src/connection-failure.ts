@@ -2,5 +2,10 @@
 export function whyNotConnected(details: string): string {
   // That is how a LastingChannel gives an attempt up.
   if (details === "Channel closed before call started") return "the connection was not accepted";
-  return /Last error: (?:Error: )?(.+?)\.? Resolution note:/.exec(details)?.[1] ?? details;
+  const reason = /Last error: (?:Error: )?(.+?)\.? Resolution note:/.exec(details)?.[1] ?? details;
+  // With its time, each repetition would look like news.
+  const timeless = reason.replace(/ \(\d{4}-[\d-]+T[\d:.]+Z\)$/, "");
+  return timeless === "Failed to connect"
+    ? "the other side hung up at once; it may want TLS, or another certificate"
+    : timeless;
 }

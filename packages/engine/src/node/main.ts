@@ -127,6 +127,8 @@ async function run(program: Program, config: NodeConfig): Promise<void> {
 
   const secrets = await SecretFiles.read(config);
   for (const problem of exposures(config)) runtime.log.warn("settings", { warning: problem });
+  const warning = await secrets.certificateWarning();
+  if (warning !== undefined) runtime.log.warn("settings", { warning });
   program.onReload?.(() => {
     reload(secrets, runtime.log);
   });

@@ -1,6 +1,6 @@
 import { knobs } from "#base/knobs.ts";
 import type { PeerTls } from "#rpc/transport-security.ts";
-import { whyUnusable } from "#runtime/real/certificates.ts";
+import { whyPeersRefuse, whyUnusable } from "#runtime/real/certificates.ts";
 import { readTextFile } from "#runtime/real/text-file.ts";
 import { ConfigError, type NodeConfig } from "./config.ts";
 
@@ -30,6 +30,14 @@ export class SecretFiles {
       tls: await readTls(config),
       passwords: await readPasswords(config),
     });
+  }
+
+  /** One line for the log, if the certificate will not do between nodes. It may still do for SQL clients. */
+  async certificateWarning(): Promise<string | undefined> {
+    const { advertiseHost, grpcAddress } = this.#config.values;
+    const problem = this.tls && (await whyPeersRefuse(this.tls, advertiseHost || grpcAddress.host));
+    if (problem === undefined) return undefined;
+    return `peers and operators who trust ${knobs.tlsCaFile.variable} will refuse ${knobs.tlsCertificateFile.variable}: ${problem}`;
   }
 
   /** Reads them again; throws as `read` does, and then everything stays as it was. */

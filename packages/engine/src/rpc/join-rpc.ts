@@ -13,6 +13,7 @@ import {
   type JoinServer,
 } from "#cluster/join.ts";
 import type { Clock, Runtime } from "#runtime/ports.ts";
+import { whyNotConnected } from "@holo-fusion/admin-api/connection-failure";
 import { addressesOf } from "@holo-fusion/admin-api/host-addresses";
 import { nameIn, newClient, type ClientTls } from "@holo-fusion/admin-api/transport";
 import { channelOptions } from "./transport-security.ts";
@@ -103,7 +104,7 @@ export class GrpcJoinClient implements JoinClient {
           { deadline: this.#clock.wallMs() + this.#timeoutMs },
           (error, answer) => {
             if (answer !== undefined) resolve(answer);
-            else reject(error === null ? new Error("the member gave no answer") : asRefusal(error));
+            else reject(error === null ? new Error("the member gave no answer") : failureOf(error));
           },
         );
       });
@@ -119,11 +120,12 @@ export class GrpcJoinClient implements JoinClient {
   }
 }
 
-/** The error itself when it is not a refusal. */
-function asRefusal(error: ServiceError): Error {
+/** A refusal, or why the member was not reached. */
+function failureOf(error: ServiceError): Error {
   const name = error.metadata.get(reasonKey)[0];
   const reason = reasons.find((known) => known === name);
-  return reason === undefined ? error : new JoinRefused(reason, error.details);
+  if (reason !== undefined) return new JoinRefused(reason, error.details);
+  return new Error(whyNotConnected(error.message), { cause: error });
 }
 
 /** Answers the same on the member's side. */

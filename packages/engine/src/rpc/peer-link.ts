@@ -64,7 +64,7 @@ const backoffMsMax = 500;
 const strangerBackoffMs = 10_000;
 /** So often is told that the same other node still answers there. */
 const strangerToldEveryMs = 6 * 3_600_000;
-/** Some reasons have a time or a port in their text, and so never repeat. */
+/** A reason with a time or a port in its text would never repeat. */
 const toldReasonsMax = 5;
 /** An attempt that is not answered in this time is given up. */
 const dialTimeoutMs = 3_000;

@@ -1,9 +1,13 @@
 import { createPrivateKey, X509Certificate } from "node:crypto";
-import { createSecureContext } from "node:tls";
+import { once } from "node:events";
+import { duplexPair } from "node:stream";
+import { connect, createSecureContext, createServer, type TLSSocket } from "node:tls";
 import type { TlsServerOptions } from "#runtime/ports.ts";
 
 /** Why no connection could be made with these; undefined if one can. */
 export function whyUnusable({ certificatePem, keyPem }: TlsServerOptions): string | undefined {
+  // OpenSSL would say "interrupted or cancelled".
+  if (keyPem.includes("ENCRYPTED")) return "the key has a passphrase; store it without one";
   try {
     // OpenSSL takes an empty text for none, and a key of another kind for that of a second certificate.
     const isPair = new X509Certificate(certificatePem).checkPrivateKey(createPrivateKey(keyPem));
@@ -11,6 +15,46 @@ export function whyUnusable({ certificatePem, keyPem }: TlsServerOptions): strin
     return isPair ? undefined : "the key is not that of the certificate";
   } catch (error) {
     return error instanceof Error ? error.message : String(error);
+  }
+}
+
+/** The usual mistakes, by OpenSSL's name for them. */
+const refusals: Readonly<Record<string, string>> = {
+  INVALID_PURPOSE: "it is not valid for both serverAuth and clientAuth",
+  DEPTH_ZERO_SELF_SIGNED_CERT: "it is signed by itself, and not by the authority",
+  UNABLE_TO_VERIFY_LEAF_SIGNATURE:
+    "the authority has not signed it, or its file lacks the intermediate certificates",
+  CERT_HAS_EXPIRED: "it or its authority has expired",
+  CERT_NOT_YET_VALID: "it or its authority is not valid yet",
+};
+
+/**
+ * Why those who trust the same authority would refuse a node with this certificate, which they reach as `host`; undefined if they would not.
+ * TLS does not tell the refused side why, so this makes a handshake with itself, in memory.
+ */
+export async function whyPeersRefuse(
+  { certificatePem, keyPem, caPem }: TlsServerOptions & { readonly caPem: string },
+  host: string,
+): Promise<string | undefined> {
+  const options = { cert: certificatePem, key: keyPem, ca: caPem, rejectUnauthorized: false };
+  const [near, far] = duplexPair();
+  try {
+    const server = createServer({ ...options, requestCert: true });
+    const accepted = once(server, "secureConnection") as Promise<[TLSSocket]>;
+    server.on("tlsClientError", (error) => server.emit("error", error));
+    server.emit("connection", far);
+    const client = connect({ ...options, socket: near, host });
+    const [[served]] = await Promise.all([accepted, once(client, "secureConnect")]);
+    const refuser = [client, served].find(({ authorized }) => !authorized);
+    if (refuser === undefined) return undefined;
+    const code = String(refuser.authorizationError);
+    if (code === "ERR_TLS_CERT_ALTNAME_INVALID") return `it is not for ${host}`;
+    return refusals[code] ?? code;
+  } catch (error) {
+    return error instanceof Error ? error.message : String(error);
+  } finally {
+    near.destroy();
+    far.destroy();
   }
 }
 
