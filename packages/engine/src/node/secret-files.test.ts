@@ -33,6 +33,13 @@ test("users are read again into what serves clients; a wrong file changes nothin
   expect([...passwords]).toEqual([["ada", "three"]]);
 });
 
+test("the file of users may be saved as on Windows", async () => {
+  const file = join(folder, "users");
+  writeFileSync(file, "\uFEFFada:one\r\n\r\nbob:two\r\n");
+  const { passwords } = await SecretFiles.read(readConfig([`--pg-users-file=${file}`], {}));
+  expect(Object.fromEntries(passwords)).toEqual({ ada: "one", bob: "two" });
+});
+
 test("a data folder that others could read is closed to them, with all that is in it", () => {
   const log = join(folder, "wal");
   mkdirSync(log);

@@ -3,7 +3,7 @@ import { copyFileSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import pg from "pg";
-import { afterAll, beforeAll, expect, test } from "vitest";
+import { afterAll, beforeAll, expect, onTestFinished, test } from "vitest";
 import { unreleased } from "#base/version.ts";
 import { FileDisk } from "#runtime/real/file-disk.ts";
 import { NodeSockets } from "#runtime/real/node-sockets.ts";
@@ -21,6 +21,7 @@ const path = (name: string): string => join(folder, name);
 const logged: string[] = [];
 const log = new SimLog(({ message }) => logged.push(message));
 const metrics = new PromMetrics();
+const passwords = new Map([["datafusion", "correct horse"]]);
 let node: Node | undefined;
 
 function openssl(...words: readonly string[]): void {
@@ -82,7 +83,7 @@ beforeAll(async () => {
       meter: new ProcessMeter(),
       lockDataFolder: () => () => {},
       tls: { certificatePem: read("node.pem"), keyPem: read("node.key"), caPem: read("ca.pem") },
-      passwords: new Map([["datafusion", "correct horse"]]),
+      passwords,
     },
     new AbortController().signal,
   );
@@ -111,6 +112,24 @@ test.skipIf(!mayRun)(
     await expect(client("battery", true).connect()).rejects.toMatchObject({ code: "28P01" });
     // Loopback may stay in the clear, but not without the password.
     await expect(client("", false).connect()).rejects.toThrow();
+  },
+);
+
+test.skipIf(!mayRun)(
+  "(needs openssl) a changed password takes the place of one that was used before",
+  async () => {
+    const signIn = async (password: string) => {
+      const session = client(password, true);
+      await session.connect();
+      await session.end();
+    };
+    await signIn("correct horse");
+    passwords.set("datafusion", "staple");
+    onTestFinished(() => void passwords.set("datafusion", "correct horse"));
+    await expect(signIn("correct horse")).rejects.toMatchObject({ code: "28P01" });
+    await signIn("staple");
+    passwords.clear();
+    await expect(signIn("staple")).rejects.toMatchObject({ code: "28P01" });
   },
 );
 

@@ -24,13 +24,17 @@ export type AuthenticationDecision =
 
 /**
  * Trusts loopback unless users are configured; asks everyone else for TLS and SCRAM-SHA-256.
- * Salted keys are derived once per user, so that a connection costs two HMACs and no PBKDF2.
+ * Salted keys are derived once per password, so that a connection costs two HMACs and no PBKDF2.
  */
 export class PasswordAuthenticator implements Authenticator {
   readonly #random: Random;
   readonly #passwords: ReadonlyMap<string, string>;
   readonly #trustLoopback: boolean;
-  readonly #verifiers = new Map<string, Promise<ScramVerifier>>();
+  /** By user, with the password that each was made of: `#passwords` changes when its file is read again. */
+  readonly #verifiers = new Map<
+    string,
+    { readonly password: string; readonly verifier: Promise<ScramVerifier> }
+  >();
   readonly #decoySecret: Uint8Array;
 
   /** `passwords`: user to a password, or to a verifier in PostgreSQL's text form. */
@@ -57,15 +61,14 @@ export class PasswordAuthenticator implements Authenticator {
   #verifier(user: string): Promise<ScramVerifier> {
     const password = this.#passwords.get(user);
     if (password === undefined) return Promise.resolve(this.#decoy(user));
-    let verifier = this.#verifiers.get(user);
-    if (verifier === undefined) {
-      const stored = parseVerifier(password);
-      verifier =
-        stored === undefined
-          ? makeVerifier(password, { salt: this.#random.bytes(16) })
-          : Promise.resolve(stored);
-      this.#verifiers.set(user, verifier);
-    }
+    const known = this.#verifiers.get(user);
+    if (known?.password === password) return known.verifier;
+    const stored = parseVerifier(password);
+    const verifier =
+      stored === undefined
+        ? makeVerifier(password, { salt: this.#random.bytes(16) })
+        : Promise.resolve(stored);
+    this.#verifiers.set(user, { password, verifier });
     return verifier;
   }
 
