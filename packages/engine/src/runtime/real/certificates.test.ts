@@ -3,7 +3,7 @@ import { mkdtempSync, readFileSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
-import { whyPeersRefuse, whyUnusable } from "./certificates.ts";
+import { secureContextOf, whyPeersRefuse, whyUnusable } from "./certificates.ts";
 
 const folder = mkdtempSync(join(tmpdir(), "holo-certificates-test-"));
 const read = (name: string): string => readFileSync(join(folder, name), "utf8");
@@ -54,6 +54,14 @@ describe.runIf(openssl("version").status === 0)("(needs openssl)", () => {
   test.each(["", "no certificate"])("the authority %j is none", async (caPem) => {
     const tls = { certificatePem: read("right.pem"), keyPem: read("right.key"), caPem };
     expect(await whyPeersRefuse(tls, "db1.test")).toContain("the authority has not signed it");
+  });
+
+  test("connections share a context until the certificate is renewed", () => {
+    const tls = { certificatePem: read("right.pem"), keyPem: read("right.key") };
+    const first = secureContextOf(tls);
+    expect(secureContextOf(tls)).toBe(first);
+    Object.assign(tls, { certificatePem: read("server.pem"), keyPem: read("server.key") });
+    expect(secureContextOf(tls)).not.toBe(first);
   });
 
   test("a key with a passphrase is said to have one", () => {

@@ -1,7 +1,13 @@
-import { createPrivateKey, X509Certificate } from "node:crypto";
+import { constants, createPrivateKey, X509Certificate } from "node:crypto";
 import { once } from "node:events";
 import { duplexPair } from "node:stream";
-import { connect, createSecureContext, createServer, type TLSSocket } from "node:tls";
+import {
+  connect,
+  createSecureContext,
+  createServer,
+  type SecureContext,
+  type TLSSocket,
+} from "node:tls";
 import type { TlsServerOptions } from "#runtime/ports.ts";
 
 /** Why no connection could be made with these; undefined if one can. */
@@ -16,6 +22,34 @@ export function whyUnusable({ certificatePem, keyPem }: TlsServerOptions): strin
   } catch (error) {
     return error instanceof Error ? error.message : String(error);
   }
+}
+
+const contexts = new WeakMap<
+  TlsServerOptions,
+  TlsServerOptions & { readonly context: SecureContext }
+>();
+
+/** To make one takes milliseconds of the event loop, so connections share it for as long as the options hold the same. */
+export function secureContextOf(options: TlsServerOptions): SecureContext {
+  const { certificatePem, keyPem, clientCaPem } = options;
+  const known = contexts.get(options);
+  if (
+    known?.certificatePem === certificatePem &&
+    known.keyPem === keyPem &&
+    known.clientCaPem === clientCaPem
+  ) {
+    return known.context;
+  }
+  const context = createSecureContext({
+    cert: certificatePem,
+    key: keyPem,
+    ca: clientCaPem,
+    minVersion: "TLSv1.2",
+    // As in PostgreSQL, no session is resumed.
+    secureOptions: constants.SSL_OP_NO_TICKET,
+  });
+  contexts.set(options, { certificatePem, keyPem, clientCaPem, context });
+  return context;
 }
 
 /** The usual mistakes, by OpenSSL's name for them. */

@@ -1,6 +1,7 @@
 import * as net from "node:net";
 import * as tls from "node:tls";
 import { AddressInUse } from "#runtime/address-in-use.ts";
+import { secureContextOf } from "./certificates.ts";
 import type {
   Connection,
   ConnectionHandler,
@@ -154,12 +155,10 @@ class SocketConnection implements Connection {
     return new Promise((resolve, reject) => {
       const encrypted = new tls.TLSSocket(plain, {
         isServer: true,
-        cert: options.certificatePem,
-        key: options.keyPem,
+        secureContext: secureContextOf(options),
         ...(options.clientCaPem === undefined
           ? {}
-          : { ca: options.clientCaPem, requestCert: true, rejectUnauthorized: true }),
-        minVersion: "TLSv1.2",
+          : { requestCert: true, rejectUnauthorized: true }),
       });
       const fail = (error?: Error) => {
         plain.destroy();
