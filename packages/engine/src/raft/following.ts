@@ -38,6 +38,13 @@ export function onAppend(state: RaftState, message: AppendMessage): void {
 export function onHeartbeat(state: RaftState, message: HeartbeatMessage): void {
   followLeader(state, message.from);
   const { log } = state;
+  // A leader names no entry that this follower has not acknowledged. Peers mostly find the cause first, but those of the first release cannot.
+  assert(
+    message.commit <= log.lastIndex,
+    "this node has acknowledged entry %, but its log ends at %: the data folder is an older copy, or its disk has lost writes",
+    message.commit,
+    log.lastIndex,
+  );
   log.commitTo(message.commit);
   if (message.quiesce && log.lastIndex === message.commit) {
     state.isQuiescent = true;

@@ -26,6 +26,13 @@ test("a group elects who campaigns, and every member applies what the leader acc
   }
 });
 
+test("a follower that lacks what it has acknowledged stops, and names the likely causes", () => {
+  const { node } = threeVoters().member(2);
+  expect(() => {
+    node.step({ kind: "heartbeat", from: 1, to: 2, term: 1, commit: 129, quiesce: false });
+  }).toThrow("the data folder is an older copy, or its disk has lost writes");
+});
+
 test("proposals of one turn travel in one message per follower", () => {
   const group = threeVoters();
   group.member(1).node.campaign();
