@@ -356,6 +356,7 @@ export class FakeCluster {
           voters.some((voter) => silent.includes(voter)),
         ).length,
         ranges_stuck: 0,
+        peer_congested: 0,
         disk_free_bytes: (57 - node.nodeId) * gib,
         intent_bytes: 40_000 + conflicts * 900,
         event_loop_delay_p99_ms: 1.9 + swing + (slow - 1) * 9,

@@ -416,6 +416,13 @@ export const boards: Readonly<Record<BoardName, BoardPlan>> = {
         lines: [level("Resident", "process_resident_memory_bytes")],
       },
       {
+        title: "How many links between nodes are congested?",
+        subject: "Congested links",
+        unit: "count",
+        isHarm: true,
+        lines: [level("Congested links", "peer_congested")],
+      },
+      {
         title: "What do peers not take?",
         subject: "Dropped frames",
         unit: "perSecond",

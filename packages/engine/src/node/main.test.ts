@@ -122,7 +122,10 @@ test("a node starts on an empty folder, tells its health, stops on SIGTERM and s
     expect(await (await get("/metrics")).text()).toContain(
       'build_info{version="1.4.0",commit="9a5605c"} 1\n',
     );
-    expect(await (await get("/metrics")).text()).toContain("process_resident_memory_bytes");
+    const metrics = await (await get("/metrics")).text();
+    expect(metrics).toContain("process_resident_memory_bytes");
+    const ownPercent = Number(/^process_own_memory_percent (\S+)/m.exec(metrics)?.[1]);
+    expect(ownPercent > 0).toBe(process.platform === "linux");
     node.signal("SIGTERM");
     expect(await node.exited).toBe(0);
     expect(node.errors()).toBe("");

@@ -50,6 +50,11 @@ export function observeProcess(
   metrics.observeGauge("process_resident_memory_bytes", "Resident memory", () => {
     return meter.read().residentBytes;
   });
+  metrics.observeGauge(
+    "process_own_memory_percent",
+    "Memory that the system cannot take back, of what the machine or container has",
+    () => 100 * meter.ownMemory.fraction,
+  );
   metrics.observeCounter("process_cpu_seconds_total", "CPU time, user and system", () => {
     return meter.read().cpuSeconds;
   });
