@@ -1,6 +1,6 @@
 import "server-only";
 import { partBytesMax } from "../../cluster/release-delivery.ts";
-import { isSameOrigin } from "../same-origin.ts";
+import { isSameOrigin, otherSiteRefusal } from "../same-origin.ts";
 import type { Person } from "../sign-in.ts";
 import type { ReleaseService } from "./release-service.ts";
 
@@ -11,12 +11,15 @@ export async function receivePart(
   {
     findPerson,
     releases,
+    url,
   }: {
     readonly findPerson: () => Promise<Person | undefined>;
     readonly releases: Pick<ReleaseService, "take">;
+    /** The address that people type, behind a proxy. */
+    readonly url?: string | undefined;
   },
 ): Promise<Response> {
-  if (!isSameOrigin(request)) return refused(403, "Requests from other sites are refused");
+  if (!isSameOrigin(request, url)) return refused(403, otherSiteRefusal);
   const person = await findPerson();
   if (person === undefined) return refused(401, "Sign in to send a release");
   if (person.role !== "admin") return refused(403, "This needs the role admin");

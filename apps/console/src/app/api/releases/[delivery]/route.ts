@@ -1,3 +1,4 @@
+import { getConsole } from "../../../../server/console.ts";
 import { createContext } from "../../../../server/context.ts";
 import { receivePart } from "../../../../server/upgrades/receive-part.ts";
 
@@ -9,5 +10,7 @@ export async function POST(
   { params }: { params: Promise<{ delivery: string }> },
 ): Promise<Response> {
   const { delivery } = await params;
-  return receivePart(request, delivery, await createContext(request.headers, () => undefined));
+  const { findPerson, releases } = await createContext(request.headers, () => undefined);
+  const { url } = (await getConsole()).configuration;
+  return receivePart(request, delivery, { findPerson, releases, url });
 }

@@ -1,17 +1,24 @@
 import { fetchRequestHandler } from "@trpc/server/adapters/fetch";
+import { getConsole } from "../../../../server/console.ts";
 import { createContext } from "../../../../server/context.ts";
 import { failureText } from "../../../../server/failure-text.ts";
 import { logLine } from "../../../../server/log.ts";
 import { appRouter } from "../../../../server/routers/root.ts";
-import { isSameOrigin } from "../../../../server/same-origin.ts";
+import { isSameOrigin, otherSiteRefusal } from "../../../../server/same-origin.ts";
 
 export const dynamic = "force-dynamic";
 
-function handle(request: Request): Promise<Response> | Response {
-  if (request.method === "POST" && !isSameOrigin(request)) {
-    return Response.json({ error: "Requests from other sites are refused" }, { status: 403 });
+/** In tRPC's form, so that a page can show it. */
+const refusal = {
+  error: { message: otherSiteRefusal, code: -32_003, data: { code: "FORBIDDEN", httpStatus: 403 } },
+};
+
+async function handle(request: Request): Promise<Response> {
+  const { url } = (await getConsole()).configuration;
+  if (request.method === "POST" && !isSameOrigin(request, url)) {
+    return Response.json(refusal, { status: 403 });
   }
-  return fetchRequestHandler({
+  return await fetchRequestHandler({
     endpoint: "/api/trpc",
     req: request,
     router: appRouter,
