@@ -56,6 +56,12 @@ describe.runIf(openssl("version").status === 0)("(needs openssl)", () => {
     expect(await whyPeersRefuse(tls, "db1.test")).toContain("the authority has not signed it");
   });
 
+  test("an intermediate certificate alone is no authority", async () => {
+    const caPem = read("intermediate.pem");
+    const tls = { certificatePem: read("below.pem"), keyPem: read("below.key"), caPem };
+    expect(await whyPeersRefuse(tls, "db1.test")).toContain("lacks its root certificate");
+  });
+
   test("connections share a context until the certificate is renewed", () => {
     const tls = { certificatePem: read("right.pem"), keyPem: read("right.key") };
     const first = secureContextOf(tls);

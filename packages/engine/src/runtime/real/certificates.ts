@@ -58,6 +58,7 @@ const refusals: Readonly<Record<string, string>> = {
   DEPTH_ZERO_SELF_SIGNED_CERT: "it is signed by itself, and not by the authority",
   UNABLE_TO_VERIFY_LEAF_SIGNATURE:
     "the authority has not signed it, or its file lacks the intermediate certificates",
+  UNABLE_TO_GET_ISSUER_CERT: "the file of the authority lacks its root certificate",
   CERT_HAS_EXPIRED: "it or its authority has expired",
   CERT_NOT_YET_VALID: "it or its authority is not valid yet",
 };
