@@ -31,7 +31,9 @@ export class SpillSpace {
 
   static async open(options: SpillSpaceOptions): Promise<SpillSpace> {
     const { disk } = options;
-    for (const name of await disk.list(folder)) await disk.remove(`${folder}/${name}`);
+    // The folder may be a volume of its own, with a `lost+found`.
+    const leftBehind = (await disk.list(folder)).filter((name) => /^\d+$/.test(name));
+    for (const name of leftBehind) await disk.remove(`${folder}/${name}`);
     return new SpillSpace(options);
   }
 

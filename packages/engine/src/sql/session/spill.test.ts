@@ -96,8 +96,8 @@ test("temporary files have limits, and none stays after an error", async () => {
 });
 
 test("a start removes what a killed node has left", async () => {
-  const { files } = await openSpillingSession({}, 2 ** 40, ["1", "2"]);
-  expect(files()).toEqual([]);
+  const { files } = await openSpillingSession({}, 2 ** 40, ["1", "2", "lost+found"]);
+  expect(files()).toEqual(["lost+found"]);
 });
 
 test.each([
