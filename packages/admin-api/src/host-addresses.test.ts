@@ -2,6 +2,8 @@ import dns, { type LookupAddress } from "node:dns";
 import { afterEach, beforeEach, expect, test, vi } from "vitest";
 import { addressesOf } from "./host-addresses.ts";
 
+// The process remembers names, and other test files share it. So each test has a name of its own, in a domain that only this file uses.
+
 let lookups: PromiseWithResolvers<LookupAddress[]>[];
 
 beforeEach(() => {
@@ -28,59 +30,59 @@ async function learn(name: string): Promise<void> {
 }
 
 test("all who ask for a name within a second share one lookup", async () => {
-  const asked = [addressesOf("shared.test"), addressesOf("shared.test")];
+  const asked = [addressesOf("shared.invalid"), addressesOf("shared.invalid")];
   answer("127.0.0.1");
   expect(await Promise.all(asked)).toEqual([["127.0.0.1"], ["127.0.0.1"]]);
   await vi.advanceTimersByTimeAsync(900);
-  expect(await addressesOf("shared.test")).toEqual(["127.0.0.1"]);
+  expect(await addressesOf("shared.invalid")).toEqual(["127.0.0.1"]);
   expect(lookups).toHaveLength(1);
 });
 
 test("a name that has moved gives its new address", async () => {
-  await learn("moved.test");
-  const asked = addressesOf("moved.test");
+  await learn("moved.invalid");
+  const asked = addressesOf("moved.invalid");
   await vi.advanceTimersByTimeAsync(100);
   answer("127.0.0.2");
   expect(await asked).toEqual(["127.0.0.2"]);
 });
 
 test("the last address stands in for a slow lookup, whose answer serves those who come later", async () => {
-  await learn("slow.test");
+  await learn("slow.invalid");
   for (let attempt = 0; attempt < 3; attempt++) {
     const [addresses] = await Promise.all([
-      addressesOf("slow.test"),
+      addressesOf("slow.invalid"),
       vi.advanceTimersByTimeAsync(1_500),
     ]);
     expect(addresses).toEqual(["127.0.0.1"]);
   }
   answer("127.0.0.2");
   await vi.advanceTimersByTimeAsync(0);
-  expect(await addressesOf("slow.test")).toEqual(["127.0.0.2"]);
+  expect(await addressesOf("slow.invalid")).toEqual(["127.0.0.2"]);
   expect(lookups).toHaveLength(2);
 });
 
 test.each(["EAI_AGAIN", "ENOTFOUND"])("the last address stands in after %s", async (code) => {
-  await learn(`${code}.test`);
-  const asked = addressesOf(`${code}.test`);
+  await learn(`${code}.invalid`);
+  const asked = addressesOf(`${code}.invalid`);
   fail(code);
   expect(await asked).toEqual(["127.0.0.1"]);
 });
 
 test("a lookup that fails when nobody waits for it any more is forgotten", async () => {
-  await learn("late.test");
-  await Promise.all([addressesOf("late.test"), vi.advanceTimersByTimeAsync(5_000)]);
+  await learn("late.invalid");
+  await Promise.all([addressesOf("late.invalid"), vi.advanceTimersByTimeAsync(5_000)]);
   fail("EAI_AGAIN");
   await vi.advanceTimersByTimeAsync(0);
-  const asked = addressesOf("late.test");
+  const asked = addressesOf("late.invalid");
   answer("127.0.0.2");
   expect(await asked).toEqual(["127.0.0.2"]);
 });
 
 test.each([
-  ["ENOTFOUND", "the name new.test is not known"],
-  ["EAI_AGAIN", "the name service gave no answer for new.test: EAI_AGAIN"],
+  ["ENOTFOUND", "the name new.invalid is not known"],
+  ["EAI_AGAIN", "the name service gave no answer for new.invalid: EAI_AGAIN"],
 ])("a name without an earlier address fails with %s", async (code, message) => {
-  const asked = addressesOf("new.test");
+  const asked = addressesOf("new.invalid");
   fail(code);
   await expect(asked).rejects.toThrow(message);
 });
