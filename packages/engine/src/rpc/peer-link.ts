@@ -291,10 +291,12 @@ export class PeerLink {
     const { log } = this.#runtime;
     const fields = { peer: this.#options.peer, address: this.#address, reason };
     const told = this.#toldReasons;
+    // Members turn every node away in the moment before it has joined.
+    const isJoining = this.#options.clusterId() === undefined;
     if (this.#isDialledUp) {
       told.clear();
       log.info("peer is out of reach", fields);
-    } else if (told.has(reason) || told.size === toldReasonsMax) {
+    } else if (isJoining || told.has(reason) || told.size === toldReasonsMax) {
       log.debug("peer cannot be dialled", fields);
     } else {
       told.add(reason);
