@@ -133,6 +133,22 @@ test.skipIf(!mayRun)(
   },
 );
 
+test.skipIf(!mayRun).each([
+  [[], undefined],
+  [["--advertise-host=db1.test"], expect.stringContaining("it is not for db1.test")],
+])(
+  "(needs openssl) the certificate is held against the host that others use: %j",
+  async (flags, warning) => {
+    const files = [
+      `--tls-cert-file=${path("node.pem")}`,
+      `--tls-key-file=${path("node.key")}`,
+      `--tls-ca-file=${path("ca.pem")}`,
+    ];
+    const secrets = await SecretFiles.read(readConfig([...files, ...flags], {}));
+    expect(await secrets.certificateWarning()).toEqual(warning);
+  },
+);
+
 async function ask(target: string, ...flags: readonly string[]) {
   let shown = "";
   const code = await holoctl({

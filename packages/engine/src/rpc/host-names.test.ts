@@ -56,9 +56,9 @@ async function startNode(self: number, { host = "127.0.0.1", port = 0, refusal }
   server.addPeerService({
     exchange: (stream) => network.accept(stream),
     join: joinHandler(runtime, {
-      handleJoin: () =>
+      handleJoin: ({ wallMs }) =>
         refusal === undefined
-          ? Promise.resolve({ clusterId: `of ${self}`, peers: [], clusterVersion: 1, wallMs: 1 })
+          ? Promise.resolve({ clusterId: `of ${self}`, peers: [], clusterVersion: 1, wallMs })
           : Promise.reject(new JoinRefused(refusal, `node ${self} says no`)),
     }),
   });
@@ -132,6 +132,23 @@ describe("a name to join that stands for several nodes", () => {
       (error: unknown) => (error instanceof JoinRefused ? error.reason : "not reached"),
     );
   }
+
+  test("gets the time at which it is asked, and not that from before its lookup", async () => {
+    const { port, clock } = await startNode(1);
+    zone.set("late.test", { addresses: ["127.0.0.1"], delayMs: 300 });
+    const client = new GrpcJoinClient(clock, { tls: undefined, timeoutMs: 10_000 });
+    const { wallMs } = await client.join(`late.test:${port}`, request);
+    expect(wallMs).toBeGreaterThan(request.wallMs + 250);
+  });
+
+  test("is given up when its lookup does not end", async () => {
+    const { port, clock } = await startNode(1);
+    vi.mocked(dns.promises.lookup).mockReturnValue(new Promise<never>(() => {}));
+    const client = new GrpcJoinClient(clock, { tls: undefined, timeoutMs: 100 });
+    await expect(client.join(`endless.test:${port}`, request)).rejects.toThrow(
+      "the name service gave no answer for endless.test in time",
+    );
+  });
 
   const none = { refusal: "noCluster" } as const;
 
