@@ -26,13 +26,16 @@ afterEach(() => {
   for (const peer of open.splice(0)) peer.close();
 });
 
-async function startPeer(self: number, options: { port?: number; clusterId?: string } = {}) {
+async function startPeer(
+  self: number,
+  options: { port?: number; clusterId?: string | undefined } = {},
+) {
   const logged: LogLine[] = [];
   const log = new SimLog((line) => logged.push(line));
   const runtime = realRuntime({ log, metrics: new PromMetrics() });
   const network = new GrpcNetwork(runtime, {
     self,
-    clusterId: () => options.clusterId ?? "c1",
+    clusterId: () => ("clusterId" in options ? options.clusterId : "c1"),
     tls: undefined,
   });
   const server = new RpcServer();
@@ -191,6 +194,19 @@ test("a node of another cluster is not listened to", async () => {
   await expect.poll(() => a.received.map((frame) => frame.from)).toEqual([3]);
   await expect.poll(() => a.states.toSorted()).toEqual(["2 disconnected", "3 connected"]);
   await expect.poll(() => stranger.states).toEqual(["1 disconnected"]);
+});
+
+test("the refusal of an attempt from before a node had joined is not told of", async () => {
+  const member = await startPeer(1);
+  const options = { clusterId: undefined as string | undefined };
+  const joining = await startPeer(2, options);
+  joining.network.setAddress(1, `127.0.0.1:${member.port}`);
+  options.clusterId = "c1";
+  await expect.poll(() => joining.states.at(-1), { timeout: 20_000 }).toBe("1 connected");
+  const refusals = joining.logged.filter(({ fields }) =>
+    String(fields["reason"]).includes("belongs to cluster c1"),
+  );
+  expect(refusals).toMatchObject([{ level: "debug" }]);
 });
 
 test("a node that answers at a peer's address under another number is not taken for the peer", async () => {

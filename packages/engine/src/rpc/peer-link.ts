@@ -104,6 +104,8 @@ export class PeerLink {
   #failureCount = 0;
   #cancelTimer: Cancel = () => {};
   #isFlushPending = false;
+  /** Members turn such an attempt away. The node has mostly joined by the time that it hears so. */
+  #wasJoiningAtDial = false;
   readonly #toldReasons = new Set<string>();
   /** The other node that was last told of. */
   #stranger: { readonly found: string; readonly toldAtMs: number } | undefined;
@@ -225,6 +227,7 @@ export class PeerLink {
     if (this.#isClosed) return;
     const client = newClient(this.#address, this.#options.tls, rowChannelOptions);
     this.#client = client;
+    this.#wasJoiningAtDial = this.#options.clusterId() === undefined;
     this.#dialled = lanesOfAllReleases.map((name) => this.#openStream(client, name));
     this.#cancelTimer = this.#runtime.clock.after(dialTimeoutMs, () => {
       this.#lost(client, "no answer in time");
@@ -291,12 +294,10 @@ export class PeerLink {
     const { log } = this.#runtime;
     const fields = { peer: this.#options.peer, address: this.#address, reason };
     const told = this.#toldReasons;
-    // Members turn every node away in the moment before it has joined.
-    const isJoining = this.#options.clusterId() === undefined;
     if (this.#isDialledUp) {
       told.clear();
       log.info("peer is out of reach", fields);
-    } else if (isJoining || told.has(reason) || told.size === toldReasonsMax) {
+    } else if (this.#wasJoiningAtDial || told.has(reason) || told.size === toldReasonsMax) {
       log.debug("peer cannot be dialled", fields);
     } else {
       told.add(reason);
