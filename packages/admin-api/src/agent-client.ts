@@ -14,7 +14,7 @@ import type {
 } from "./agent.ts";
 import { AgentService } from "./gen/holofusion/agent/v1/agent_pb.js";
 import { LastingChannel } from "./lasting-channel.ts";
-import type { ClientTls } from "./transport.ts";
+import type { TlsSource } from "./transport.ts";
 import { refusalFromBytes, releaseFromWire, stepToWire, viewFromWire } from "./wire/agent.ts";
 import { definitionOf, type Said } from "./wire/methods.ts";
 
@@ -39,7 +39,7 @@ export interface AgentClientOptions {
   readonly target: string;
   /** For everything but steps and installations, which take as long as the node and its disk do. */
   readonly timeoutMs: number;
-  readonly tls: ClientTls | undefined;
+  readonly tls: TlsSource | undefined;
 }
 
 const methods = AgentService.method;

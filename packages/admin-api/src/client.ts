@@ -14,7 +14,7 @@ import type { RangeDetail, RangePage, RangeQuery } from "./range.ts";
 import type { LockList, SessionList, StatementView } from "./session.ts";
 import type { HealthCheck, MetricReading, NodeView, Topology } from "./topology.ts";
 import { LastingChannel } from "./lasting-channel.ts";
-import type { ClientTls } from "./transport.ts";
+import type { TlsSource } from "./transport.ts";
 import {
   actionToWire,
   applyRequestToWire,
@@ -63,7 +63,7 @@ export interface AdminClientOptions {
   /** `host:port` of the node's gRPC server. */
   readonly target: string;
   readonly timeoutMs: number;
-  readonly tls: ClientTls | undefined;
+  readonly tls: TlsSource | undefined;
   /** Besides the longest answer, which is always the same. */
   readonly channel?: ChannelOptions;
 }

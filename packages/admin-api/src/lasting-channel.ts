@@ -1,5 +1,5 @@
 import { connectivityState, type ChannelOptions, type Client } from "@grpc/grpc-js";
-import { newClient, type ClientTls } from "./transport.ts";
+import { newClient, type ClientTls, type TlsSource } from "./transport.ts";
 
 /** The system would try an address that says nothing for two minutes, with pauses of up to one. */
 const dialMsMax = 5_000;
@@ -18,27 +18,36 @@ const channelOptions: ChannelOptions = {
 
 /** The way to a node or an agent. It finds them again after their machine has vanished and returned, also under another IP address. */
 export class LastingChannel {
-  readonly #dial: () => Client;
+  readonly #dial: (tls: ClientTls | undefined) => Client;
+  readonly #currentTls: () => ClientTls | undefined;
   #client: Client;
+  /** What #client was made with. */
+  #tls: ClientTls | undefined;
   /** Since then it has tried to connect, if it is not connected. */
   #dialledAtMs = performance.now();
 
-  constructor(target: string, tls: ClientTls | undefined, options: ChannelOptions) {
-    this.#dial = () => newClient(target, tls, { ...channelOptions, ...options });
-    this.#client = this.#dial();
+  constructor(target: string, tls: TlsSource | undefined, options: ChannelOptions) {
+    this.#dial = (current) => newClient(target, current, { ...channelOptions, ...options });
+    this.#currentTls = typeof tls === "function" ? tls : () => tls;
+    this.#tls = this.#currentTls();
+    this.#client = this.#dial(this.#tls);
   }
 
-  /** Take it anew for each call. grpc-js has no limit for an attempt to connect, so one that takes too long ends with its client. */
+  /**
+   * Take it anew for each call. grpc-js has no limit for an attempt to connect, so one that takes too long ends with its client.
+   * So does one with a certificate that has been renewed.
+   */
   get client(): Client {
     const nowMs = performance.now();
     const state = this.#client.getChannel().getConnectivityState(false);
     const isDialling =
       state === connectivityState.CONNECTING || state === connectivityState.TRANSIENT_FAILURE;
-    if (isDialling) {
-      if (nowMs - this.#dialledAtMs < dialMsMax) return this.#client;
+    const tls = isDialling || state === connectivityState.IDLE ? this.#currentTls() : this.#tls;
+    if (tls !== this.#tls || (isDialling && nowMs - this.#dialledAtMs >= dialMsMax)) {
       this.#client.close();
-      this.#client = this.#dial();
-    }
+      this.#client = this.#dial(tls);
+      this.#tls = tls;
+    } else if (isDialling) return this.#client;
     this.#dialledAtMs = nowMs;
     return this.#client;
   }

@@ -10,6 +10,17 @@ export interface ClientTls {
   readonly keyPem?: string | undefined;
 }
 
+export function isSameTls(one: ClientTls, other: ClientTls): boolean {
+  return (
+    one.caPem === other.caPem &&
+    one.certificatePem === other.certificatePem &&
+    one.keyPem === other.keyPem
+  );
+}
+
+/** A function is asked before each new connection, and gives the same object until a certificate is renewed. */
+export type TlsSource = ClientTls | (() => ClientTls);
+
 /**
  * grpc-js sends the target's host as the server name of TLS, where an IP address is not allowed: Node.js refuses to
  * connect. Such targets are sent this name, which our servers do not look at.

@@ -23,6 +23,8 @@ export interface NodeFacts {
   readonly addresses: NodeAddresses;
   /** Answers for the agent on its port. Resolves to where that is. */
   serve(agent: AgentApi): Promise<string>;
+  /** Lets that port take renewed certificates. Returns what reads them at once. */
+  followTlsFiles(say: (line: string) => void): () => void;
 }
 
 /** The process that the agent runs in. */
@@ -97,7 +99,9 @@ async function run(program: AgentProgram, options: AgentOptions): Promise<void> 
   });
 
   let isClosing = false;
+  const reloadTls = node.followTlsFiles(say);
   program.onReload(() => {
+    reloadTls();
     supervisor.signal("SIGHUP");
   });
   program.onSignal(() => {

@@ -4,6 +4,8 @@ import { parseAddress, showAddress, type Address } from "#base/knob.ts";
 import { isLoopback } from "#pgwire/authentication.ts";
 import { RpcServer } from "#rpc/rpc-server.ts";
 import type { PeerTls } from "#rpc/transport-security.ts";
+import { RealClock } from "#runtime/real/real-clock.ts";
+import { takeRenewals } from "./certificate-renewal.ts";
 import { ConfigError, readConfig, type Environment } from "./config.ts";
 import { SecretFiles } from "./secret-files.ts";
 
@@ -15,6 +17,8 @@ export interface AgentNode {
   readonly addresses: { readonly sql: string; readonly health: string; readonly grpc: string };
   readonly agentAddress: Address;
   readonly tls: PeerTls | undefined;
+  /** Keeps `tls` what the node has: it takes renewed files, and any usable ones when the returned function is called, for SIGHUP. */
+  followTlsFiles(say: (line: string) => void): () => void;
 }
 
 /** Unless another address is given, the agent's port is so much above the node's gRPC port. */
@@ -41,7 +45,8 @@ export async function readAgentNode(
       `the agent's port would be ${agentAddress.port}, ${agentPortOffset} above the node's gRPC port; set --listen`,
     );
   }
-  const { tls } = await SecretFiles.read(config);
+  const secrets = await SecretFiles.read(config);
+  const { tls } = secrets;
   if (tls === undefined && !isLoopback(agentAddress.host)) {
     throw new ConfigError(
       `--listen is ${listen}; beyond loopback the node's certificate, key and authority must be set (--tls-cert-file, --tls-key-file, --tls-ca-file)`,
@@ -58,6 +63,15 @@ export async function readAgentNode(
     },
     agentAddress,
     tls,
+    followTlsFiles(say) {
+      takeRenewals(new RealClock(), secrets, { info: say, warn: say });
+      return () => {
+        secrets.reload().catch((error: unknown) => {
+          const problem = error instanceof Error ? error.message : String(error);
+          say(`SIGHUP: the files were not read again: ${problem}`);
+        });
+      };
+    },
   };
 }
 

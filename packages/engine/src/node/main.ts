@@ -25,6 +25,7 @@ import {
 } from "./config.ts";
 import { knobs } from "#base/knobs.ts";
 import type { Log } from "#runtime/ports.ts";
+import { takeRenewals } from "./certificate-renewal.ts";
 import { JoinTimeout } from "./enter-cluster.ts";
 import { startNode, type Node } from "./node.ts";
 import type { NodeWorld } from "./start-context.ts";
@@ -127,11 +128,11 @@ async function run(program: Program, config: NodeConfig): Promise<void> {
 
   const secrets = await SecretFiles.read(config);
   for (const problem of exposures(config)) runtime.log.warn("settings", { warning: problem });
-  const warning = await secrets.certificateWarning();
-  if (warning !== undefined) runtime.log.warn("settings", { warning });
+  await warnOfCertificate(secrets, runtime.log);
   program.onReload?.(() => {
-    reload(secrets, runtime.log);
+    void reload(secrets, runtime.log);
   });
+  takeRenewals(runtime.clock, secrets, runtime.log);
   const meter = new ProcessMeter();
   const world = openWorld(config, runtime, secrets, {
     meter,
@@ -168,19 +169,22 @@ async function stop(node: Node, program: Program): Promise<never> {
 }
 
 /** As PostgreSQL takes SIGHUP: whoever connects from now on meets what the files hold now. */
-function reload(secrets: SecretFiles, log: Log): void {
-  secrets.reload().then(
-    () => {
-      log.info(
-        "SIGHUP: users and the certificate for SQL clients are read again; links between nodes keep theirs until a restart",
-      );
-    },
-    (error: unknown) => {
-      log.error("SIGHUP: the files were not read again, and what they held stays in force", {
-        error,
-      });
-    },
-  );
+async function reload(secrets: SecretFiles, log: Log): Promise<void> {
+  try {
+    await secrets.reload();
+  } catch (error) {
+    log.error("SIGHUP: the files were not read again, and what they held stays in force", {
+      error,
+    });
+    return;
+  }
+  log.info("SIGHUP: users and certificates are read again; new connections use them");
+  await warnOfCertificate(secrets, log);
+}
+
+async function warnOfCertificate(secrets: SecretFiles, log: Log): Promise<void> {
+  const warning = await secrets.certificateWarning();
+  if (warning !== undefined) log.warn("settings", { warning });
 }
 
 /** Secrets that others on this machine can read. */

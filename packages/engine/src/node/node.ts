@@ -82,7 +82,8 @@ async function open(context: StartContext, signal: AbortSignal): Promise<Node> {
   const { runtime, meter } = world;
   const { values } = config;
 
-  const expiresAtMs = world.tls && expiryMsOf(world.tls.certificatePem);
+  const { tls } = world;
+  const expiresAtMs = tls && (() => expiryMsOf(tls.certificatePem));
   closeStack.add("certificate watch", watchCertificate(runtime, expiresAtMs));
 
   health.starting("binding ports");

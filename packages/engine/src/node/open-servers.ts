@@ -79,6 +79,7 @@ async function openPgServer(
     }),
     // The object itself: its certificate may be another one by the time a client comes.
     tls,
+    offersChannelBinding: values.pgChannelBinding,
     connectionsMax: () => Math.min(values.pgConnectionsMax, world.sessionsMax ?? Infinity),
     startupTimeoutMs: values.pgStartupTimeoutMs,
     messageBytesMax: values.pgMessageBytesMax,

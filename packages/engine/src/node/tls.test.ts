@@ -1,7 +1,6 @@
-import { execFileSync } from "node:child_process";
-import { copyFileSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
-import { tmpdir } from "node:os";
-import { join } from "node:path";
+import { once } from "node:events";
+import { connect } from "node:tls";
+import { AdminClient } from "@holo-fusion/admin-api/client";
 import pg from "pg";
 import { afterAll, beforeAll, expect, onTestFinished, test } from "vitest";
 import { unreleased } from "#base/version.ts";
@@ -11,56 +10,33 @@ import { ProcessMeter } from "#runtime/real/process-meter.ts";
 import { PromMetrics } from "#runtime/real/prom-metrics.ts";
 import { realRuntime } from "#runtime/real/real-runtime.ts";
 import { SimLog } from "#runtime/sim/sim-log.ts";
+import { CertificateFolder, hasOpenssl as mayRun } from "#testing/certificate-folder.ts";
 import { readConfig } from "./config.ts";
 import { holoctl } from "./holoctl.ts";
 import { startNode, type Node } from "./node.ts";
 import { SecretFiles } from "./secret-files.ts";
 
-const folder = mkdtempSync(join(tmpdir(), "holo-tls-test-"));
-const path = (name: string): string => join(folder, name);
+const folder = new CertificateFolder();
+const path = (name: string): string => folder.path(name);
+const read = (name: string): string => folder.read(name);
 const logged: string[] = [];
 const log = new SimLog(({ message }) => logged.push(message));
 const metrics = new PromMetrics();
 const passwords = new Map([["datafusion", "correct horse"]]);
+const tls = { certificatePem: "", keyPem: "", caPem: "" };
+const extensions = ["subjectAltName=IP:127.0.0.1"];
 let node: Node | undefined;
 
-function openssl(...words: readonly string[]): void {
-  execFileSync("openssl", words, { cwd: folder, stdio: "ignore" });
+function serve(name: string): void {
+  Object.assign(tls, { certificatePem: read(`${name}.pem`), keyPem: read(`${name}.key`) });
 }
-
-function hasOpenssl(): boolean {
-  try {
-    openssl("version");
-    return true;
-  } catch {
-    return false;
-  }
-}
-
-const mayRun = hasOpenssl();
 
 beforeAll(async () => {
   if (!mayRun) return;
-  const curve = ["-newkey", "ec", "-pkeyopt", "ec_paramgen_curve:prime256v1", "-nodes"];
-  openssl(
-    "req",
-    "-x509",
-    ...curve,
-    "-days",
-    "2",
-    "-subj",
-    "/CN=ca",
-    "-keyout",
-    "ca.key",
-    "-out",
-    "ca.pem",
-  );
-  openssl("req", ...curve, "-subj", "/CN=node", "-keyout", "node.key", "-out", "node.csr");
-  writeFileSync(path("names"), "subjectAltName=IP:127.0.0.1");
-  openssl(
-    ...["x509", "-req", "-in", "node.csr", "-CA", "ca.pem", "-CAkey", "ca.key", "-CAcreateserial"],
-    ...["-days", "2", "-extfile", "names", "-out", "node.pem"],
-  );
+  folder.issue("ca");
+  folder.issue("node", { signer: "ca", extensions });
+  tls.caPem = read("ca.pem");
+  serve("node");
   const config = readConfig(
     [
       `--data-dir=${path("data")}`,
@@ -70,9 +46,8 @@ beforeAll(async () => {
       `--tls-ca-file=${path("ca.pem")}`,
       `--pg-users-file=${path("users")}`,
     ],
-    {},
+    { HOLO_FUSION_PG_CHANNEL_BINDING: "true" },
   );
-  const read = (name: string): string => readFileSync(path(name), "utf8");
   node = await startNode(
     config,
     {
@@ -82,7 +57,7 @@ beforeAll(async () => {
       sockets: new NodeSockets(),
       meter: new ProcessMeter(),
       lockDataFolder: () => () => {},
-      tls: { certificatePem: read("node.pem"), keyPem: read("node.key"), caPem: read("ca.pem") },
+      tls,
       passwords,
     },
     new AbortController().signal,
@@ -91,16 +66,71 @@ beforeAll(async () => {
 
 afterAll(async () => {
   await node?.stop();
-  rmSync(folder, { recursive: true, force: true });
+  folder.remove();
 });
 
-function client(password: string, ssl: boolean): pg.Client {
-  const port = Number(node?.addresses.sql.split(":")[1]);
+const sqlAddress = () => ({ host: "127.0.0.1", port: Number(node?.addresses.sql.split(":")[1]) });
+
+function client(password: string, ssl: boolean, more: pg.ClientConfig = {}): pg.Client {
   return new pg.Client({
-    ...{ host: "127.0.0.1", port, user: "datafusion", database: "datafusion", password },
-    ssl: ssl ? { ca: readFileSync(path("ca.pem"), "utf8") } : false,
+    ...{ ...sqlAddress(), user: "datafusion", database: "datafusion", password },
+    ssl: ssl ? { ca: read("ca.pem") } : false,
+    ...more,
   });
 }
+
+/** Signs in with channel binding if that is offered. Resolves to the mechanisms that were. */
+async function offeredMechanisms(): Promise<unknown> {
+  const session = client("correct horse", true, {
+    enableChannelBinding: true,
+    ssl: { rejectUnauthorized: false },
+  });
+  const offer = once(session.connection, "authenticationSASL") as Promise<
+    [{ mechanisms: string[] }]
+  >;
+  await session.connect();
+  await session.end();
+  return (await offer)[0].mechanisms;
+}
+
+test.skipIf(!mayRun).each([
+  ["ECDSA with SHA-256", undefined, ["SCRAM-SHA-256-PLUS", "SCRAM-SHA-256"]],
+  ["RSA with SHA-384", ["-newkey", "rsa:2048", "-sha384"], ["SCRAM-SHA-256-PLUS", "SCRAM-SHA-256"]],
+  ["RSA with SHA-1", ["-newkey", "rsa:2048", "-sha1"], ["SCRAM-SHA-256-PLUS", "SCRAM-SHA-256"]],
+  ["Ed25519", ["-newkey", "ed25519"], ["SCRAM-SHA-256"]],
+])(
+  "(needs openssl) channel binding with a certificate signed by %s",
+  async (_, keyOptions, offer) => {
+    folder.issue("other", keyOptions && { keyOptions });
+    serve("other");
+    onTestFinished(() => serve("node"));
+    expect(await offeredMechanisms()).toEqual(offer);
+  },
+);
+
+test.skipIf(!mayRun)("(needs openssl) a client may begin with TLS at once", async () => {
+  const session = client("correct horse", true, {
+    sslnegotiation: "direct",
+    enableChannelBinding: true,
+  });
+  await session.connect();
+  expect((await session.query("SELECT 2 AS two")).rows).toEqual([{ two: 2 }]);
+  await session.end();
+});
+
+test.skipIf(!mayRun).each([[[]], [["h2"]]])(
+  "(needs openssl) who begins with TLS and names the protocols %j is hung up on",
+  async (ALPNProtocols) => {
+    const socket = connect({ ...sqlAddress(), ca: read("ca.pem"), ALPNProtocols });
+    const answers: Buffer[] = [];
+    socket.on("data", (bytes: Buffer) => answers.push(bytes)).on("error", () => {});
+    // A request for GSS encryption, which a session would answer.
+    socket.write(Buffer.from("0000000804d21630", "hex"));
+    await new Promise((resolve) => socket.once("close", resolve).once("data", resolve));
+    socket.destroy();
+    expect(answers).toEqual([]);
+  },
+);
 
 test.skipIf(!mayRun)(
   "(needs openssl) SQL under TLS with SCRAM: the right password gets in, a wrong one 28P01",
@@ -203,24 +233,48 @@ test.skipIf(!mayRun)("a certificate that expires in two days is warned of", () =
   expect(logged).toContainEqual(expect.stringContaining("certificate expires soon"));
 });
 
-test.skipIf(!mayRun)("a renewed certificate is taken only with its key", async () => {
-  const put = (name: string, kind: string) =>
-    copyFileSync(path(`${name}.${kind}`), path(`live.${kind}`));
-  put("node", "pem");
-  put("node", "key");
-  const flags = [
-    `--tls-cert-file=${path("live.pem")}`,
-    `--tls-key-file=${path("live.key")}`,
-    `--tls-ca-file=${path("ca.pem")}`,
-  ];
-  const secrets = await SecretFiles.read(readConfig(flags, {}));
-  const { tls } = secrets;
-  writeFileSync(path("live.pem"), "");
-  await expect(secrets.reload()).rejects.toThrow("cannot be used");
-  put("ca", "pem");
-  await expect(secrets.reload()).rejects.toThrow("cannot be used");
-  expect(tls?.certificatePem).toBe(readFileSync(path("node.pem"), "utf8"));
-  put("ca", "key");
-  await secrets.reload();
-  expect(tls?.certificatePem).toBe(readFileSync(path("ca.pem"), "utf8"));
-});
+test.skipIf(!mayRun)(
+  "(needs openssl) the admin service and the metric follow a new certificate and authority",
+  async () => {
+    folder.issue("next-ca");
+    folder.issue("next", { signer: "next-ca", extensions, days: 90 });
+    const target = node?.addresses.grpc ?? "";
+    const codeFor = async (authority: string, name: string) => {
+      const keys = [`--cert=${path(`${name}.pem`)}`, `--key=${path(`${name}.key`)}`];
+      return (await ask(target, `--ca=${path(`${authority}.pem`)}`, ...keys)).code;
+    };
+    expect(await codeFor("next-ca", "next")).toBe(1);
+    serve("next");
+    tls.caPem = read("next-ca.pem");
+    onTestFinished(() => {
+      serve("node");
+      tls.caPem = read("ca.pem");
+    });
+    expect(await codeFor("next-ca", "next")).toBe(0);
+    expect(await codeFor("next-ca", "node")).toBe(1);
+    const leftMs = 1_000 * (metrics.read("certificate_expiry_time_seconds") ?? 0) - Date.now();
+    expect(leftMs / (24 * 3_600_000)).toBeCloseTo(90, 0);
+  },
+);
+
+test.skipIf(!mayRun)(
+  "(needs openssl) an operator's client that was refused gets in with its next certificate",
+  async () => {
+    folder.issue("stranger");
+    const keysOf = (name: string) => ({
+      caPem: read("ca.pem"),
+      certificatePem: read(`${name}.pem`),
+      keyPem: read(`${name}.key`),
+    });
+    let keys = keysOf("stranger");
+    const admin = new AdminClient({
+      target: node?.addresses.grpc ?? "",
+      timeoutMs: 3_000,
+      tls: () => keys,
+    });
+    onTestFinished(() => admin.close());
+    await expect(admin.node()).rejects.toMatchObject({ status: "UNAVAILABLE" });
+    keys = keysOf("node");
+    expect((await admin.node()).restart.command).toContain(path("data"));
+  },
+);

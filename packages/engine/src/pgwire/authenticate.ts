@@ -8,13 +8,15 @@ import {
 } from "./backend-messages.ts";
 import { MalformedMessage, type MessageReader } from "./message-reader.ts";
 import type { MessageWriter } from "./message-writer.ts";
-import { ScramExchange, scramMechanism, type ScramVerifier } from "./scram.ts";
+import { ScramExchange, type ScramFailure, type ScramVerifier } from "./scram.ts";
 
 /** The client that wants in, as its connection sees it. */
 export interface Candidate {
   readonly user: string;
   readonly remoteAddress: string;
   readonly isEncrypted: boolean;
+  /** What its proof may be bound to. Undefined: that is not offered. */
+  readonly channelBinding: Uint8Array | undefined;
   serverNonce(): string;
   /** Sends what was written, then waits for the client's answer. Undefined: it went away. */
   nextAnswer(): Promise<MessageReader | undefined>;
@@ -49,18 +51,19 @@ async function scram(
   writer: MessageWriter,
   candidate: Candidate,
 ): Promise<boolean> {
-  const exchange = new ScramExchange(verifier, candidate.serverNonce());
-  writeSaslMechanisms(writer, [scramMechanism]);
+  const exchange = new ScramExchange(verifier, candidate.serverNonce(), candidate.channelBinding);
+  writeSaslMechanisms(writer, exchange.mechanisms);
   const initial = await candidate.nextAnswer();
   if (initial === undefined) return false;
-  if (initial.string() !== scramMechanism) {
+  const mechanism = initial.string();
+  if (!exchange.mechanisms.includes(mechanism)) {
     throw new MalformedMessage("client selected an invalid SASL authentication mechanism");
   }
   const length = initial.int32();
   const clientFirst = length < 0 ? new Uint8Array(0) : initial.bytes(length);
   initial.end();
-  const first = exchange.first(Buffer.from(clientFirst).toString());
-  if (!("serverFirst" in first)) throw malformed(first.problem);
+  const first = exchange.first(mechanism, Buffer.from(clientFirst).toString());
+  if (!("serverFirst" in first)) throw errorOf(first);
 
   writeSaslContinue(writer, first.serverFirst);
   const answer = await candidate.nextAnswer();
@@ -77,10 +80,21 @@ async function scram(
         `password authentication failed for user "${candidate.user}"`,
       );
     case "malformed":
-      throw malformed(outcome.problem);
+    case "intercepted":
+      throw errorOf(outcome);
   }
 }
 
-function malformed(problem: string): SqlError {
+function errorOf({ kind, problem }: ScramFailure): SqlError {
+  if (kind === "intercepted") {
+    return new SqlError(
+      "invalid_authorization_specification",
+      "SCRAM channel binding check failed",
+      {
+        detail: problem,
+        hint: "Something between client and node may end TLS. If that is intended, connect with channel_binding=disable.",
+      },
+    );
+  }
   return new SqlError("protocol_violation", "malformed SCRAM message", { detail: problem });
 }

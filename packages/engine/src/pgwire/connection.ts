@@ -1,7 +1,7 @@
 import { InvariantViolation } from "#base/assert.ts";
 import { SqlError, notSupported } from "#base/errors.ts";
 import { layoutKeeper } from "#base/layout-keeper.ts";
-import type { Cancel, Connection, Runtime, TlsServerOptions } from "#runtime/ports.ts";
+import type { BegunTls, Cancel, Connection, Runtime, TlsServerOptions } from "#runtime/ports.ts";
 import type { Session, SessionFactory } from "#sql/session/protocol.ts";
 import { tooManyClients } from "#sql/session/refusals.ts";
 import { authenticate } from "./authenticate.ts";
@@ -38,6 +38,8 @@ export interface PgConnectionOptions {
   readonly authenticator: Authenticator;
   /** Undefined: encryption is answered with a refusal. */
   readonly tls: TlsServerOptions | undefined;
+  /** Whether SCRAM under TLS is also offered with channel binding. */
+  readonly offersChannelBinding: boolean;
   /** Time from accept to the first ReadyForQuery. */
   readonly startupTimeoutMs: number;
   /** A statement or a bind longer than this gets 54000. */
@@ -91,6 +93,7 @@ export class PgConnection {
   readonly #cancelStartupTimeout: Cancel;
   #connection: Connection;
   #session: Session | undefined;
+  #hasBegun = false;
   #isReady = false;
   #isPumping = false;
   #isClosed = false;
@@ -187,6 +190,11 @@ export class PgConnection {
 
   async #run(): Promise<void> {
     try {
+      if (!this.#hasBegun) {
+        this.#hasBegun = true;
+        const handshake = this.#reader.takeTlsHandshake();
+        if (handshake !== undefined) await this.#startDirectTls(handshake);
+      }
       while (!this.#isClosed && !this.#isReady) {
         if (this.#reader.nextStartup() === "none") return;
         await this.#startup(readStartupPacket(this.#reader));
@@ -244,9 +252,19 @@ export class PgConnection {
       throw new MalformedMessage("received unencrypted data after SSL request");
     }
     this.#connection.write(Buffer.from("S"));
-    const plain = this.#connection;
+    await this.#encrypt(tls);
+  }
+
+  /** `sslnegotiation=direct`. Without a certificate there is no answer that the client could read. */
+  async #startDirectTls(bytes: Uint8Array): Promise<void> {
+    const { tls } = this.#options;
+    if (tls === undefined) this.#end(undefined);
+    else await this.#encrypt(tls, { bytes, protocol: "postgresql" });
+  }
+
+  async #encrypt(tls: TlsServerOptions, begun?: BegunTls): Promise<void> {
     try {
-      this.#connection = await plain.startTls(tls);
+      this.#connection = await this.#connection.startTls(tls, begun);
     } catch (error) {
       this.#runtime.log.debug("tls handshake failed", { error });
       this.#disposed();
@@ -283,6 +301,9 @@ export class PgConnection {
       user,
       remoteAddress: this.#connection.remoteAddress,
       isEncrypted: this.#connection.isEncrypted,
+      channelBinding: this.#options.offersChannelBinding
+        ? this.#connection.certificateHash
+        : undefined,
       serverNonce: () => Buffer.from(this.#runtime.random.bytes(18)).toString("base64"),
       nextAnswer: () => this.#nextAnswer(),
     });

@@ -21,6 +21,8 @@ const smallMessageBytesMax = 30_000;
 const wholeMessageBytesMin = 32_768;
 /** A message of more bytes is taken in only if the node has the memory. */
 const freeMessageBytesMax = 1024 * 1024;
+/** The first byte of a TLS handshake. A start-up packet that began with it would be far too long. */
+const tlsHandshakeType = 0x16;
 const nameBytes = 16;
 const queryBytes = 1_024;
 const beyondAscii = /[\x80-\xff]/;
@@ -188,6 +190,14 @@ export class MessageReader {
     this.#bodyEnd = this.#at + length;
     this.#at = this.#bodyEnd;
     return "message";
+  }
+
+  /** Takes out all that is not consumed, if that is the beginning of a TLS handshake. */
+  takeTlsHandshake(): Uint8Array | undefined {
+    if (this.#at === this.#end || this.#buffer[this.#at] !== tlsHandshakeType) return undefined;
+    const bytes = this.#buffer.subarray(this.#at, this.#end);
+    this.#at = this.#end;
+    return bytes;
   }
 
   get remainingBytes(): number {

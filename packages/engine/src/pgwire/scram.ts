@@ -1,11 +1,11 @@
 import { createHash, createHmac, pbkdf2, timingSafeEqual } from "node:crypto";
 import { preparedPassword } from "./saslprep.ts";
 
-/**
- * The server's side of SCRAM-SHA-256. RFC 5802 and RFC 7677; PostgreSQL 15, chapter 55.3.1.
- * Channel binding is not offered, so a client that asks for it is refused.
- */
-export const scramMechanism = "SCRAM-SHA-256";
+/** The server's side of SCRAM-SHA-256. RFC 5802 and RFC 7677; PostgreSQL 15, chapter 55.3.1. */
+const plainMechanism = "SCRAM-SHA-256";
+
+/** The proof also covers the certificate that the client has seen, so it is of no use to somebody in between. */
+const boundMechanism = "SCRAM-SHA-256-PLUS";
 
 export const scramIterations = 4096;
 
@@ -52,37 +52,59 @@ export type ScramOutcome =
   | { readonly kind: "accepted"; readonly serverFinal: string }
   /** The proof does not fit: a wrong password. */
   | { readonly kind: "refused" }
-  /** The message is not SCRAM. */
-  | { readonly kind: "malformed"; readonly problem: string };
+  | ScramFailure;
+
+export interface ScramFailure {
+  /** `malformed`: the message is not SCRAM. `intercepted`: the client has seen another offer or certificate than was sent. */
+  readonly kind: "malformed" | "intercepted";
+  readonly problem: string;
+}
 
 /** One exchange: client-first → server-first → client-final → server-final. */
 export class ScramExchange {
+  /** What is offered, the better one first. */
+  readonly mechanisms: readonly string[];
   readonly #verifier: ScramVerifier;
   readonly #serverNonce: string;
-  #gs2Header = "";
+  readonly #channelBinding: Uint8Array | undefined;
+  /** What the client's final message has to repeat: the header of its first, and the channel binding if it chose one. */
+  #expectedBinding = Buffer.alloc(0);
+  #isBound = false;
   #clientFirstBare = "";
   #serverFirst = "";
   #nonce = "";
 
-  /** `serverNonce`: printable characters without a comma, fresh for each exchange. */
-  constructor(verifier: ScramVerifier, serverNonce: string) {
+  /** `serverNonce`: printable characters without a comma, fresh for each exchange. `channelBinding`: `tls-server-end-point`. */
+  constructor(verifier: ScramVerifier, serverNonce: string, channelBinding?: Uint8Array) {
+    this.mechanisms =
+      channelBinding === undefined ? [plainMechanism] : [boundMechanism, plainMechanism];
     this.#verifier = verifier;
     this.#serverNonce = serverNonce;
+    this.#channelBinding = channelBinding;
   }
 
-  /** The server-first message, or what is wrong with the client's. */
-  first(
-    clientFirst: string,
-  ): { readonly serverFirst: string } | { readonly kind: "malformed"; readonly problem: string } {
-    const match = /^([nyp])(?:=([^,]*))?,(a=[^,]*)?,(.*)$/s.exec(clientFirst);
+  /** The server-first message, or what is wrong with the client's. `mechanism` is one of those offered. */
+  first(mechanism: string, clientFirst: string): { readonly serverFirst: string } | ScramFailure {
+    const match = /^([ny]|p=[^,]*),(a=[^,]*)?,(.*)$/s.exec(clientFirst);
     if (match === null) return malformed("the first message has no header");
-    const [, binding, , authorization, bare = ""] = match;
-    if (binding === "p") return malformed("channel binding was not offered");
+    const [, flag = "", authorization, bare = ""] = match;
+    const binding = mechanism === boundMechanism ? this.#channelBinding : undefined;
+    if (binding === undefined ? flag.startsWith("p") : flag !== "p=tls-server-end-point") {
+      return malformed(`the channel binding is not that of ${mechanism}`);
+    }
+    // With this flag the client says that it would have bound its proof, had that been offered.
+    if (flag === "y" && this.#channelBinding !== undefined) {
+      return {
+        kind: "intercepted",
+        problem: "the offer of channel binding has not reached the client",
+      };
+    }
     if (authorization !== undefined) return malformed("an authorization identity is not supported");
     const fields = /^n=[^,]*,r=([\x21-\x2b\x2d-\x7e]+)(?:,.*)?$/s.exec(bare);
     const clientNonce = fields?.[1];
     if (clientNonce === undefined) return malformed("the first message has no nonce");
-    this.#gs2Header = clientFirst.slice(0, clientFirst.length - bare.length);
+    this.#isBound = binding !== undefined;
+    this.#expectedBinding = Buffer.concat([Buffer.from(`${flag},,`), binding ?? Buffer.alloc(0)]);
     this.#clientFirstBare = bare;
     this.#nonce = clientNonce + this.#serverNonce;
     const salt = Buffer.from(this.#verifier.salt).toString("base64");
@@ -94,8 +116,9 @@ export class ScramExchange {
     const match = /^(c=([^,]*),r=([^,]*)(?:,.*)?),p=([^,]+)$/s.exec(clientFinal);
     if (match === null) return malformed("the final message has no proof");
     const [, withoutProof = "", binding = "", nonce = "", proofText = ""] = match;
-    if (Buffer.from(binding, "base64").toString() !== this.#gs2Header) {
-      return malformed("the channel binding changed");
+    if (!Buffer.from(binding, "base64").equals(this.#expectedBinding)) {
+      if (!this.#isBound) return malformed("the channel binding changed");
+      return { kind: "intercepted", problem: "the client has seen another certificate" };
     }
     if (nonce !== this.#nonce) return malformed("the nonce changed");
     const proof = Buffer.from(proofText, "base64");
@@ -110,7 +133,7 @@ export class ScramExchange {
   }
 }
 
-function malformed(problem: string): { readonly kind: "malformed"; readonly problem: string } {
+function malformed(problem: string): ScramFailure {
   return { kind: "malformed", problem };
 }
 

@@ -23,6 +23,8 @@ export interface PgServerOptions {
   readonly port: number;
   readonly authenticator: Authenticator;
   readonly tls: TlsServerOptions | undefined;
+  /** Whether SCRAM under TLS is also offered with channel binding. Absent: no. */
+  readonly offersChannelBinding?: boolean;
   /** Clients with a session; one more gets 53300. Read at each. */
   readonly connectionsMax: () => number;
   readonly startupTimeoutMs: number;
@@ -91,6 +93,7 @@ export class PgServer implements PgConnectionOwner {
       processId,
       authenticator: this.#options.authenticator,
       tls: this.#options.tls,
+      offersChannelBinding: this.#options.offersChannelBinding ?? false,
       startupTimeoutMs: this.#options.startupTimeoutMs,
       messageBytesMax: this.#options.messageBytesMax,
     });

@@ -10,9 +10,15 @@ import { PeerServiceService } from "@holo-fusion/proto/peer";
 import { AddressInUse } from "#runtime/address-in-use.ts";
 import { boundConnections, type SocketServer } from "#runtime/real/open-files.ts";
 import { widenWindows, type Http2Server } from "./server-windows.ts";
-import { serverOptions, serverCredentials, type PeerTls } from "./transport-security.ts";
+import {
+  followRenewals,
+  serverOptions,
+  serverCredentials,
+  type PeerTls,
+  type TlsServer,
+} from "./transport-security.ts";
 
-type BoundServer = Http2Server & SocketServer;
+type BoundServer = Http2Server & SocketServer & TlsServer;
 
 const identity = (bytes: Buffer): Buffer => bytes;
 
@@ -55,15 +61,17 @@ export class RpcServer {
     tls: PeerTls | undefined,
   ): Promise<number> {
     const host = address.host.includes(":") ? `[${address.host}]` : address.host;
+    const first = tls && { ...tls };
     return new Promise((resolve, reject) => {
       this.#server.bindAsync(
         `${host}:${address.port}`,
-        serverCredentials(tls),
+        serverCredentials(first),
         (error, boundPort) => {
           if (error === null) {
             for (const http2Server of this.#http2Servers) {
               widenWindows(http2Server);
               boundConnections(http2Server);
+              if (tls && first) followRenewals(http2Server, tls, first);
             }
             resolve(boundPort);
           } else if (/EADDRINUSE/.test(error.message)) reject(new AddressInUse(address, error));

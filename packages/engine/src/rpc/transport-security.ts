@@ -1,6 +1,7 @@
 import { ServerCredentials, type ChannelOptions } from "@grpc/grpc-js";
+import { isSameTls } from "@holo-fusion/admin-api/transport";
 
-/** Certificates for traffic between nodes and for the admin service. All PEM. */
+/** Certificates for traffic between nodes and for the admin service. All PEM. A renewal changes them in place, so each connection reads them anew. */
 export interface PeerTls {
   readonly certificatePem: string;
   readonly keyPem: string;
@@ -15,6 +16,26 @@ export function serverCredentials(tls: PeerTls | undefined): ServerCredentials {
     [{ cert_chain: Buffer.from(tls.certificatePem), private_key: Buffer.from(tls.keyPem) }],
     true,
   );
+}
+
+/** What is used of node:http2's server under TLS. */
+export interface TlsServer {
+  prependListener(event: "connection", listener: () => void): void;
+  setSecureContext(pems: {
+    readonly cert: string;
+    readonly key: string;
+    readonly ca: string;
+  }): void;
+}
+
+/** Lets each connection to the server meet what `tls` holds then. The server was made with `first`. */
+export function followRenewals(server: TlsServer, tls: PeerTls, first: PeerTls): void {
+  let served = first;
+  server.prependListener("connection", () => {
+    if (isSameTls(tls, served)) return;
+    served = { ...tls };
+    server.setSecureContext({ cert: tls.certificatePem, key: tls.keyPem, ca: tls.caPem });
+  });
 }
 
 const messageBytesMax = 64 * 1024 * 1024;

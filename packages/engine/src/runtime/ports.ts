@@ -146,8 +146,18 @@ export interface Connection {
   uncork(): void;
   setHandler(handler: ConnectionHandler): void;
   /** Upgrades to TLS as the server; resolves to the encrypted connection. */
-  startTls(options: TlsServerOptions): Promise<Connection>;
+  startTls(options: TlsServerOptions, begun?: BegunTls): Promise<Connection>;
   readonly isEncrypted: boolean;
+  /** The channel binding `tls-server-end-point` (RFC 5929). Absent without TLS, and for a certificate that has none. */
+  readonly certificateHash?: Uint8Array | undefined;
+}
+
+/** A handshake that the client has begun without asking. */
+export interface BegunTls {
+  /** All that was read from the connection. */
+  readonly bytes: Uint8Array;
+  /** The client has to name it by ALPN, so that a connection that was meant for another service is not taken. */
+  readonly protocol: string;
 }
 
 export interface ConnectionHandler {

@@ -92,29 +92,25 @@ describe("the door", () => {
     expect(await answerOf(`http://127.0.0.2:${port}`, { headers })).toBe('["192.0.2.7","no"]');
   });
 
-  test("speaks HTTPS by itself when it has a certificate", async () => {
+  test("speaks HTTPS by itself when it has a certificate, and takes a renewed one", async () => {
     const port = await startNext("127.0.0.1");
     folder = mkdtempSync(join(tmpdir(), "holo-door-"));
     const https = { cert: join(folder, "cert.pem"), key: join(folder, "key.pem") };
     const words =
       "req -x509 -newkey ec -pkeyopt ec_paramgen_curve:prime256v1 -nodes -days 2 -subj /CN=localhost";
-    execFileSync(
-      "openssl",
-      [
-        ...words.split(" "),
-        "-addext",
-        "subjectAltName=IP:127.0.0.1",
-        "-keyout",
-        https.key,
-        "-out",
-        https.cert,
-      ],
-      { stdio: "ignore" },
-    );
+    const issue = () => {
+      const files = ["-keyout", https.key, "-out", https.cert];
+      const names = ["-addext", "subjectAltName=IP:127.0.0.1"];
+      execFileSync("openssl", [...words.split(" "), ...names, ...files], { stdio: "ignore" });
+      return readFileSync(https.cert);
+    };
+    const ca = issue();
     await openDoor(next, { ...plain, https, isEncrypted: true }, true);
-    const ca = readFileSync(https.cert);
     expect(await answerOf(`https://127.0.0.1:${port}`, { ca })).toBe('["127.0.0.1","yes"]');
     await expect(answerOf(`http://127.0.0.1:${port}`)).rejects.toThrow();
+    expect(await answerOf(`https://127.0.0.1:${port}`, { ca: issue() })).toBe(
+      '["127.0.0.1","yes"]',
+    );
   });
 
   test("finds the server by its port", async () => {

@@ -1,10 +1,10 @@
 import "server-only";
-import { readFileSync } from "node:fs";
 import { createServer as createHttpServer, type IncomingMessage, type Server } from "node:http";
 import { createServer as createHttpsServer } from "node:https";
 import { lookup } from "node:dns/promises";
 import { Server as NetServer } from "node:net";
 import type { Configuration } from "../configuration.ts";
+import { followKeyPair, type KeyPairFiles } from "../tls-files.ts";
 import { isLoopbackAddress, markVisitor, visitorOf } from "./visitor.ts";
 
 /** What the console listens on by itself when nobody says otherwise. */
@@ -64,10 +64,7 @@ async function listen(
   next: Server,
   { address, port, https }: { address: string; port: number; https: DoorOptions["https"] },
 ): Promise<void> {
-  const server =
-    https === undefined
-      ? createHttpServer()
-      : createHttpsServer({ cert: readFileSync(https.cert), key: readFileSync(https.key) });
+  const server = https === undefined ? createHttpServer() : httpsServer(https);
   server.keepAliveTimeout = next.keepAliveTimeout;
   for (const event of ["request", "upgrade"] as const) {
     server.on(event, (...given: unknown[]) => next.emit(event, ...given));
@@ -75,6 +72,20 @@ async function listen(
   await new Promise<void>((resolve, reject) => {
     server.once("error", reject);
     server.listen(port, address, resolve);
+  });
+}
+
+/** Each connection meets the certificate that is in the files then. */
+function httpsServer(files: KeyPairFiles): Server {
+  const current = followKeyPair(files);
+  let served = current();
+  const pems = () => ({ cert: served.certificatePem, key: served.keyPem });
+  const server = createHttpsServer(pems());
+  return server.prependListener("connection", () => {
+    const next = current();
+    if (next === served) return;
+    served = next;
+    server.setSecureContext(pems());
   });
 }
 

@@ -1,29 +1,12 @@
 import "server-only";
-import { readFileSync } from "node:fs";
 import { AdminCallFailed, AdminClient } from "@holo-fusion/admin-api/client";
-
-export interface TlsFiles {
-  readonly ca: string;
-  readonly cert: string;
-  readonly key: string;
-}
+import { followTlsFiles, type TlsFiles } from "../tls-files.ts";
 
 /** Who asks for more time, or less, says so with `within`. */
 const timeoutMs = 5_000;
 
 export function connectNode(target: string, tls: TlsFiles | undefined): AdminClient {
-  return new AdminClient({
-    target,
-    timeoutMs,
-    tls:
-      tls === undefined
-        ? undefined
-        : {
-            caPem: readFileSync(tls.ca, "utf8"),
-            certificatePem: readFileSync(tls.cert, "utf8"),
-            keyPem: readFileSync(tls.key, "utf8"),
-          },
-  });
+  return new AdminClient({ target, timeoutMs, tls: tls && followTlsFiles(tls) });
 }
 
 /** A failure that the console itself finds, told like those of nodes. */

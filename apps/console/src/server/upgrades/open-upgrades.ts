@@ -1,6 +1,5 @@
 import "server-only";
 import { createHash } from "node:crypto";
-import { readFileSync } from "node:fs";
 import { hostname } from "node:os";
 import { AgentClient } from "@holo-fusion/admin-api/agent-client";
 import { AssistedAgent } from "@holo-fusion/agent/assisted-agent";
@@ -13,6 +12,7 @@ import type { Configuration } from "../configuration.ts";
 import { logLine } from "../log.ts";
 import type { MetricsRecorder } from "../metrics/metrics-recorder.ts";
 import { connectNode } from "../nodes/node-client.ts";
+import { followTlsFiles } from "../tls-files.ts";
 import type { ClusterReader } from "../reader/cluster-reader.ts";
 import type { AuditLog } from "../store/audit-log.ts";
 import { readOrCreateSecret } from "../store/secret.ts";
@@ -42,14 +42,7 @@ export function openUpgrades(parts: {
   const { configuration, database, auditLog, watcher, reader, metrics } = parts;
   const { tls, dataFolder, clusterName, environment, agents } = configuration;
   const table = new RunTable(database);
-  const agentTls =
-    tls === undefined
-      ? undefined
-      : {
-          caPem: readFileSync(tls.ca, "utf8"),
-          certificatePem: readFileSync(tls.cert, "utf8"),
-          keyPem: readFileSync(tls.key, "utf8"),
-        };
+  const agentTls = tls && followTlsFiles(tls);
   const links = new ClusterLinks(
     (address, agentAddress) => ({
       admin: connectNode(address, tls),

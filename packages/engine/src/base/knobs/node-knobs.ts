@@ -118,6 +118,12 @@ export const nodeKnobs = {
     isOfNode: true,
     help: "Lines of user:password or user:SCRAM-SHA-256$…; with it, loopback needs a password too.",
   }),
+  pgChannelBinding: booleanKnob({
+    variable: "HOLO_FUSION_PG_CHANNEL_BINDING",
+    default: false,
+    isOfNode: true,
+    help: "Offer SCRAM-SHA-256-PLUS under TLS. It locks out clients whose TLS ends at a proxy.",
+  }),
   pgStartupTimeoutMs: integerKnob({
     variable: "HOLO_FUSION_PG_STARTUP_TIMEOUT_MS",
     default: 30_000,

@@ -1,29 +1,20 @@
-import { spawnSync } from "node:child_process";
-import { mkdtempSync, readFileSync, rmSync } from "node:fs";
-import { tmpdir } from "node:os";
-import { join } from "node:path";
+import { createPrivateKey } from "node:crypto";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
-import { secureContextOf, whyPeersRefuse, whyUnusable } from "./certificates.ts";
+import { CertificateFolder, hasOpenssl } from "#testing/certificate-folder.ts";
+import { serverContextOf, whyPeersRefuse, whyUnusable } from "./certificates.ts";
 
-const folder = mkdtempSync(join(tmpdir(), "holo-certificates-test-"));
-const read = (name: string): string => readFileSync(join(folder, name), "utf8");
-const openssl = (...words: readonly string[]) => spawnSync("openssl", words, { cwd: folder });
+const folder = new CertificateFolder();
+const read = (name: string): string => folder.read(name);
 
 function issue(name: string, signer: string | undefined, ...extensions: readonly string[]): void {
-  const { status, stderr } = openssl(
-    ...["req", "-x509", "-newkey", "ec", "-pkeyopt", "ec_paramgen_curve:prime256v1", "-nodes"],
-    ...["-subj", `/CN=${name}`, "-keyout", `${name}.key`, "-out", `${name}.pem`],
-    ...(signer === undefined ? [] : ["-CA", `${signer}.pem`, "-CAkey", `${signer}.key`]),
-    ...extensions.flatMap((extension) => ["-addext", extension]),
-  );
-  if (status !== 0) throw new Error(String(stderr));
+  folder.issue(name, { signer, extensions });
 }
 
 afterAll(() => {
-  rmSync(folder, { recursive: true });
+  folder.remove();
 });
 
-describe.runIf(openssl("version").status === 0)("(needs openssl)", () => {
+describe.runIf(hasOpenssl)("(needs openssl)", () => {
   beforeAll(() => {
     const names = "subjectAltName=DNS:db1.test,IP:127.0.0.1";
     issue("authority", undefined);
@@ -64,15 +55,21 @@ describe.runIf(openssl("version").status === 0)("(needs openssl)", () => {
 
   test("connections share a context until the certificate is renewed", () => {
     const tls = { certificatePem: read("right.pem"), keyPem: read("right.key") };
-    const first = secureContextOf(tls);
-    expect(secureContextOf(tls)).toBe(first);
+    const first = serverContextOf(tls);
+    expect(serverContextOf(tls)).toBe(first);
     Object.assign(tls, { certificatePem: read("server.pem"), keyPem: read("server.key") });
-    expect(secureContextOf(tls)).not.toBe(first);
+    expect(serverContextOf(tls)).not.toBe(first);
   });
 
   test("a key with a passphrase is said to have one", () => {
-    openssl("pkey", "-in", "right.key", "-aes256", "-passout", "pass:x", "-out", "locked.key");
-    const tls = { certificatePem: read("right.pem"), keyPem: read("locked.key") };
+    const locked = {
+      type: "pkcs8",
+      format: "pem",
+      cipher: "aes-256-cbc",
+      passphrase: "x",
+    } as const;
+    const keyPem = String(createPrivateKey(read("right.key")).export(locked));
+    const tls = { certificatePem: read("right.pem"), keyPem };
     expect(whyUnusable(tls)).toContain("passphrase");
   });
 });

@@ -1,4 +1,4 @@
-import { constants, createPrivateKey, X509Certificate } from "node:crypto";
+import { constants, createHash, createPrivateKey, X509Certificate } from "node:crypto";
 import { once } from "node:events";
 import { duplexPair } from "node:stream";
 import {
@@ -24,13 +24,18 @@ export function whyUnusable({ certificatePem, keyPem }: TlsServerOptions): strin
   }
 }
 
+export interface ServerContext {
+  readonly secureContext: SecureContext;
+  readonly certificateHash: Uint8Array | undefined;
+}
+
 const contexts = new WeakMap<
   TlsServerOptions,
-  TlsServerOptions & { readonly context: SecureContext }
+  TlsServerOptions & { readonly context: ServerContext }
 >();
 
 /** To make one takes milliseconds of the event loop, so connections share it for as long as the options hold the same. */
-export function secureContextOf(options: TlsServerOptions): SecureContext {
+export function serverContextOf(options: TlsServerOptions): ServerContext {
   const { certificatePem, keyPem, clientCaPem } = options;
   const known = contexts.get(options);
   if (
@@ -40,7 +45,7 @@ export function secureContextOf(options: TlsServerOptions): SecureContext {
   ) {
     return known.context;
   }
-  const context = createSecureContext({
+  const secureContext = createSecureContext({
     cert: certificatePem,
     key: keyPem,
     ca: clientCaPem,
@@ -48,8 +53,24 @@ export function secureContextOf(options: TlsServerOptions): SecureContext {
     // As in PostgreSQL, no session is resumed.
     secureOptions: constants.SSL_OP_NO_TICKET,
   });
+  const context = { secureContext, certificateHash: endPointHash(certificatePem) };
   contexts.set(options, { certificatePem, keyPem, clientCaPem, context });
   return context;
+}
+
+/**
+ * RFC 5929, section 4.1: the hash function is that of the certificate's signature, and at least SHA-256.
+ * The signatures Ed25519, Ed448 and RSA-PSS name none.
+ */
+function endPointHash(certificatePem: string): Uint8Array | undefined {
+  const { raw, signatureAlgorithm } = new X509Certificate(certificatePem);
+  const named = /^(?:ecdsa-with-)?(md5|sha1|sha224|sha256|sha384|sha512)(?:WithRSAEncryption)?$/i
+    .exec(signatureAlgorithm ?? "")?.[1]
+    ?.toLowerCase();
+  if (named === undefined) return undefined;
+  return createHash(named === "md5" || named === "sha1" ? "sha256" : named)
+    .update(raw)
+    .digest();
 }
 
 /** The usual mistakes, by OpenSSL's name for them. */

@@ -1,8 +1,9 @@
 import * as net from "node:net";
 import * as tls from "node:tls";
 import { AddressInUse } from "#runtime/address-in-use.ts";
-import { secureContextOf } from "./certificates.ts";
+import { serverContextOf } from "./certificates.ts";
 import type {
+  BegunTls,
   Connection,
   ConnectionHandler,
   Listener,
@@ -37,7 +38,7 @@ export class NodeSockets implements Sockets {
         const socket = withDirectReads(accepted, (bytes) => {
           connection.receive(bytes);
         });
-        const connection = new SocketConnection(socket, false);
+        const connection = new SocketConnection(socket);
         connections.add(socket);
         socket.once("close", () => connections.delete(socket));
         accept(connection);
@@ -74,7 +75,7 @@ export class NodeSockets implements Sockets {
       socket.once("error", reject);
       socket.once("connect", () => {
         socket.off("error", reject);
-        resolve(new SocketConnection(socket, false));
+        resolve(new SocketConnection(socket));
       });
     });
   }
@@ -83,6 +84,7 @@ export class NodeSockets implements Sockets {
 /** Reading starts when a handler is set. */
 class SocketConnection implements Connection {
   readonly isEncrypted: boolean;
+  readonly certificateHash: Uint8Array | undefined;
   readonly remoteAddress: string;
   readonly remotePort: number;
   readonly local: { readonly address: string; readonly port: number };
@@ -91,9 +93,10 @@ class SocketConnection implements Connection {
   #error: Error | undefined;
   #isClosed = false;
 
-  constructor(socket: net.Socket, isEncrypted: boolean) {
+  constructor(socket: net.Socket, certificateHash?: Uint8Array) {
     this.#socket = socket;
-    this.isEncrypted = isEncrypted;
+    this.isEncrypted = socket instanceof tls.TLSSocket;
+    this.certificateHash = certificateHash;
     this.remoteAddress = socket.remoteAddress ?? "";
     this.remotePort = socket.remotePort ?? 0;
     this.local = { address: socket.localAddress ?? "", port: socket.localPort ?? 0 };
@@ -145,17 +148,21 @@ class SocketConnection implements Connection {
     this.#socket.uncork();
   }
 
-  startTls(options: TlsServerOptions): Promise<Connection> {
+  startTls(options: TlsServerOptions, begun?: BegunTls): Promise<Connection> {
     const plain = this.#socket;
     plain.off("data", this.receive);
     plain.off("drain", this.#onDrain);
     plain.off("close", this.#onClose);
     plain.off("error", this.#onError);
     this.#handler = undefined;
+    // A TLS socket begins with what is unread in the plain one.
+    if (begun !== undefined) plain.pause().unshift(begun.bytes);
     return new Promise((resolve, reject) => {
+      const { secureContext, certificateHash } = serverContextOf(options);
       const encrypted = new tls.TLSSocket(plain, {
         isServer: true,
-        secureContext: secureContextOf(options),
+        secureContext,
+        ...(begun === undefined ? {} : { ALPNProtocols: [begun.protocol] }),
         ...(options.clientCaPem === undefined
           ? {}
           : { requestCert: true, rejectUnauthorized: true }),
@@ -170,10 +177,13 @@ class SocketConnection implements Connection {
       encrypted.once("error", fail);
       encrypted.once("close", onEarlyClose);
       encrypted.once("secure", () => {
+        if (begun !== undefined && encrypted.alpnProtocol !== begun.protocol) {
+          return fail(new Error(`the client has not named the protocol ${begun.protocol} by ALPN`));
+        }
         encrypted.off("error", fail);
         encrypted.off("close", onEarlyClose);
         encrypted.pause();
-        resolve(new SocketConnection(encrypted, true));
+        resolve(new SocketConnection(encrypted, certificateHash));
       });
     });
   }

@@ -11,7 +11,7 @@ test("a node says what it did on SIGHUP, and its sessions go on", async () => {
   cluster.signal(2, "SIGHUP");
   await expect
     .poll(() => cluster.log(2), { timeout: 10_000 })
-    .toContain("SIGHUP: users and the certificate for SQL clients are read again");
+    .toContain("SIGHUP: users and certificates are read again");
   expect((await client.query("SELECT 1 AS one")).rows).toEqual([{ one: 1 }]);
   await client.end();
 });
