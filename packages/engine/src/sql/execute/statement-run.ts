@@ -45,17 +45,17 @@ import type { UnlockedTables } from "./unlocked/unlocked-tables.ts";
 import type { Usage } from "./usage/usage.ts";
 import type { SeenUsage } from "./usage/usage-view.ts";
 
-/** What a scan's filter wants a column to equal. */
-export interface WantedValue {
+/** A scan's filter wants a column to equal one of these. They differ from each other, and from null. */
+export interface WantedValues {
   readonly slot: number;
-  readonly value: Datum;
+  readonly values: readonly Datum[];
 }
 
 /** Where virtual tables get their rows. */
 export interface VirtualRows {
   /** Some rows, among which are all that have these values. Undefined: a search in `rows` is the better way. */
   rowsAround(
-    wanted: readonly WantedValue[],
+    wanted: readonly WantedValues[],
     table: VirtualTableDescriptor,
     run: StatementRun,
   ): Promise<readonly Row[]> | undefined;

@@ -1,20 +1,19 @@
+import type { VirtualTableDescriptor } from "#catalog/virtual-table.ts";
 import type { Expression } from "#sql/bind/expression.ts";
 import { hasOuterColumns } from "#sql/bind/outer-columns.ts";
 import { inputsOf } from "#sql/bind/plan-walk.ts";
 import type { JoinPlan, QueryPlan } from "#sql/bind/query-plan.ts";
 import { isVolatilePlan } from "#sql/bind/volatility.ts";
-import { oids } from "#sql/types/builtin-types.ts";
+import { searchesOf } from "#sql/plan/catalog-searches.ts";
+import { readsLargeCatalog, tellsRowsApart } from "./catalog-shapes.ts";
 import { allOf } from "./conjuncts.ts";
 import type { RowEstimator } from "./estimate-rows.ts";
 import { fromRight, type JoinKey } from "./join-keys.ts";
 import { pushFilters } from "./push-filters.ts";
 import { shiftOuterPlan } from "./shift-outer.ts";
 
-/** Estimates for the catalog are guesses. An equality on a name or an oid leaves fewer rows than this. */
-const leftRowsMax = 5;
-
-/** A virtual scan can search by these. */
-const searchedTypes: ReadonlySet<number> = new Set([oids.oid, oids.name, oids.int2, oids.int4]);
+/** So many left rows are looked up in any relation, and in one that grows with the database. Where there are more, a hash join takes over. */
+const leftRowsMax = { any: 5, large: 200 } as const;
 
 /** Each of a thousand joins asks this of all those below it. */
 const readingCatalog = new WeakMap<QueryPlan, boolean>();
@@ -32,9 +31,10 @@ function readsServerView(plan: QueryPlan): boolean {
   return plan.table.isView && plan.table.schemaName === "pg_catalog";
 }
 
-/** Whether the plan describes one object, or a few. */
-export function isOfFewObjects(plan: QueryPlan, estimator: RowEstimator): boolean {
-  return hasOuterColumns(plan) || estimator.rows(plan) <= leftRowsMax;
+/** Whether the left side describes one object, or a few. */
+function isOfFewObjects({ left, right }: JoinPlan, estimator: RowEstimator): boolean {
+  const rowsMax = readsLargeCatalog(right) ? leftRowsMax.large : leftRowsMax.any;
+  return hasOuterColumns(left) || estimator.rows(left) <= rowsMax;
 }
 
 /**
@@ -49,23 +49,20 @@ export function asCatalogLookup(
   estimator: RowEstimator,
 ): JoinPlan | undefined {
   if (join.type === "right" || join.type === "full") return undefined;
-  const isSought = ({ left, right }: JoinKey): boolean =>
-    right.kind === "column" &&
-    isCatalogColumn(join.right, right.slot) &&
-    (hasOuterColumns(join.left) ||
-      (searchedTypes.has(right.result.type.oid) &&
-        left.result.type === right.result.type &&
-        left.kind === "column"));
-  if (!keys.some(isSought) || !isOfFewObjects(join.left, estimator) || isVolatilePlan(join.right)) {
-    return undefined;
-  }
-  if (!hasOuterColumns(join.left) && readsServerView(join.right)) return undefined;
+  if (!readsCatalog(join.right) || !isOfFewObjects(join, estimator)) return undefined;
+  const isRepeated = hasOuterColumns(join.left);
   const width = join.left.columns.length;
-  const condition = allOf(
-    keys.map(({ condition: one }) =>
-      one.kind === "call" ? { ...one, args: one.args.map((arg) => fromRight(arg, width)) } : one,
-    ),
-  );
+  const seenFromRight = ({ condition: one }: JoinKey): Expression =>
+    one.kind === "call" ? { ...one, args: one.args.map((arg) => fromRight(arg, width)) } : one;
+  const isSought = (key: JoinKey): boolean => {
+    const column =
+      key.right.kind === "column" ? catalogColumn(join.right, key.right.slot) : undefined;
+    if (column === undefined || isRepeated) return column !== undefined;
+    return tellsRowsApart(column.table, column.slot) && searchesOf(seenFromRight(key)).length > 0;
+  };
+  if (!keys.some(isSought) || isVolatilePlan(join.right)) return undefined;
+  if (!isRepeated && readsServerView(join.right)) return undefined;
+  const condition = allOf(keys.map(seenFromRight));
   if (condition === undefined) return undefined;
   const input = shiftOuterPlan(join.right, 1);
   return {
@@ -76,24 +73,30 @@ export function asCatalogLookup(
   };
 }
 
-/** Whether a condition on the slot would reach a virtual scan, beside which the plan has next to nothing to do. */
-function isCatalogColumn(plan: QueryPlan, slot: number): boolean {
+interface CatalogColumn {
+  readonly table: VirtualTableDescriptor;
+  readonly slot: number;
+}
+
+/** The column of a virtual scan that a condition on the slot would reach, if the plan has next to nothing to do beside that scan. */
+function catalogColumn(plan: QueryPlan, slot: number): CatalogColumn | undefined {
   switch (plan.kind) {
     case "virtualScan":
-      return true;
+      return { table: plan.table, slot };
     case "project": {
       const source = plan.expressions[slot];
-      return source?.kind === "column" && isCatalogColumn(plan.input, source.slot);
+      return source?.kind === "column" ? catalogColumn(plan.input, source.slot) : undefined;
     }
     case "join": {
-      if (plan.type !== "inner" || plan.isLateral) return false;
+      if (plan.type !== "inner" || plan.isLateral) return undefined;
       const width = plan.left.columns.length;
+      if (!isOneRow(slot < width ? plan.right : plan.left)) return undefined;
       return slot < width
-        ? isOneRow(plan.right) && isCatalogColumn(plan.left, slot)
-        : isOneRow(plan.left) && isCatalogColumn(plan.right, slot - width);
+        ? catalogColumn(plan.left, slot)
+        : catalogColumn(plan.right, slot - width);
     }
     default:
-      return false;
+      return undefined;
   }
 }
 

@@ -2,10 +2,11 @@ import type { Expression, SortKey } from "#sql/bind/expression.ts";
 import { mapColumns } from "#sql/bind/expression-walk.ts";
 import type { JoinPlan, ProjectPlan, QueryPlan } from "#sql/bind/query-plan.ts";
 import { isVolatile } from "#sql/bind/volatility.ts";
-import { asCatalogLookup, isOfFewObjects, readsCatalog } from "./catalog-lookups.ts";
+import { hasOuterColumns } from "#sql/bind/outer-columns.ts";
+import { asCatalogLookup, readsCatalog } from "./catalog-lookups.ts";
 import { indexMatches, useIndex } from "./choose-index.ts";
 import { chooseScan, costOfScans, fullDemand, type Demand } from "./choose-scan.ts";
-import { drivenJoin, planCost, readsLargeTable, type Replan } from "./driven-joins.ts";
+import { drivenJoin, planCost, readsMuch, type Replan } from "./driven-joins.ts";
 import { keysBelow } from "./elide-sorts.ts";
 import { withFirstMatches, type FirstRows } from "./first-matches.ts";
 import { isByWholeKeys } from "./estimate-keys.ts";
@@ -92,10 +93,13 @@ export function chooseJoin(
     return widened(lookup, { ...join, right: scanToHash(right, estimator) }, estimator, demand);
   }
   const inCatalog = asCatalogLookup(join, keys, rest, estimator);
-  if (inCatalog !== undefined) return { ...inCatalog, right: choose(inCatalog.right, whole) };
   const right = choose(join.right, whole);
+  if (inCatalog !== undefined) {
+    const narrow = { ...inCatalog, right: choose(inCatalog.right, whole) };
+    return widenedInCatalog(narrow, { ...join, right }, estimator, demand);
+  }
   const fromTheRight =
-    join.type === "inner" ? lookingLeft({ ...join, right }, estimator) : undefined;
+    join.type === "inner" ? lookingLeft({ ...join, right }, estimator, demand) : undefined;
   return fromTheRight ?? driven(right) ?? hashJoin({ ...join, right }, estimator, demand);
 }
 
@@ -187,7 +191,7 @@ function asDriven(
   const { replan } = given.sides;
   // Lookups, and the order of inner joins, have been thought of for these.
   const mayGain = (side: QueryPlan): boolean =>
-    !(hasKeys && side.kind === "scan") && readsLargeTable(side, estimator);
+    !(hasKeys && side.kind === "scan") && readsMuch(side, estimator);
   const mayTurn = written.type === "inner" && !isInnerJoin(written.left) && mayGain(written.left);
   if (demand.skipsLocked || (!mayGain(written.right) && !mayTurn)) return undefined;
   const share = demand.share?.() ?? 1;
@@ -210,16 +214,30 @@ function asDriven(
 
 function isInnerJoin(plan: QueryPlan): boolean {
   if (plan.kind === "project") return isInnerJoin(plan.input);
-  return plan.kind === "join" && plan.type === "inner";
+  return plan.kind === "join" && plan.type === "inner" && !plan.isLateral;
 }
 
 /** An inner join whose right rows look up their matches in the catalog on its left. */
-function lookingLeft(join: JoinPlan, estimator: RowEstimator): QueryPlan | undefined {
-  if (!readsCatalog(join.left) || !isOfFewObjects(join.right, estimator)) return undefined;
+function lookingLeft(
+  join: JoinPlan,
+  estimator: RowEstimator,
+  demand: Demand,
+): QueryPlan | undefined {
+  if (!readsCatalog(join.left)) return undefined;
   const project = swapped(join);
   const { keys, rest } = keysOf(project.input);
   const input = asCatalogLookup(project.input, keys, rest, estimator);
-  return input && { ...project, input };
+  return input && { ...project, input: widenedInCatalog(input, project.input, estimator, demand) };
+}
+
+/** A join that runs for each row of another query would make its hash table again and again. */
+function widenedInCatalog(
+  narrow: JoinPlan,
+  whole: JoinPlan,
+  estimator: RowEstimator,
+  demand: Demand,
+): JoinPlan {
+  return hasOuterColumns(narrow.left) ? narrow : widened(narrow, whole, estimator, demand);
 }
 
 /** What the cheapest way to do an inner join costs, to read its right side included. */

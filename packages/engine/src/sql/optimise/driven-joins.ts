@@ -8,6 +8,7 @@ import { mapChildren } from "#sql/bind/expression-walk.ts";
 import { inputsOf, pushesLeftRow } from "#sql/bind/plan-walk.ts";
 import type { JoinPlan, QueryPlan } from "#sql/bind/query-plan.ts";
 import { isVolatile, isVolatilePlan } from "#sql/bind/volatility.ts";
+import { catalogScanCost, readsLargeCatalog } from "./catalog-shapes.ts";
 import { allOf, conjunctsOf } from "./conjuncts.ts";
 import type { RowEstimator } from "./estimate-rows.ts";
 import { hasSubquery, readsAny } from "./expression-facts.ts";
@@ -37,7 +38,7 @@ export function drivenJoin(join: JoinPlan, driving: Driving): JoinPlan | undefin
   const { estimator, replan, runs } = driving;
   const costMax = driving.costToBeat / gainFactorMin;
   if (join.type === "right" || join.type === "full" || runs * runCost >= costMax) return undefined;
-  if (!readsLargeTable(join.right, estimator) || isVolatilePlan(join.right)) return undefined;
+  if (!readsMuch(join.right, estimator) || isVolatilePlan(join.right)) return undefined;
   const width = join.left.columns.length;
   const moved: Expression[] = [];
   const rest: Expression[] = [];
@@ -58,6 +59,7 @@ export function drivenJoin(join: JoinPlan, driving: Driving): JoinPlan | undefin
 /** Of one run to its end of a plan that has its paths. */
 export function planCost(plan: QueryPlan, estimator: RowEstimator): number {
   if (plan.kind === "scan") return readCost(plan, estimator)?.cost ?? estimator.rows(plan);
+  if (plan.kind === "virtualScan") return catalogScanCost(plan);
   if (plan.kind === "project") return planCost(plan.input, estimator);
   if (plan.kind === "join" && pushesLeftRow(plan)) {
     const each = planCost(plan.right, estimator) + (plan.isLateral ? runCost : 0);
@@ -79,6 +81,10 @@ function sortsAll(plan: QueryPlan): boolean {
 export function readsLargeTable(plan: QueryPlan, estimator: RowEstimator): boolean {
   if (plan.kind === "scan") return (estimator.tableRows(plan.table) ?? 0) >= manyRowsMin;
   return inputsOf(plan).some((input) => readsLargeTable(input, estimator));
+}
+
+export function readsMuch(plan: QueryPlan, estimator: RowEstimator): boolean {
+  return readsLargeTable(plan, estimator) || readsLargeCatalog(plan);
 }
 
 /** An expression over the joined row, with the left row outside. It has no subqueries. */

@@ -1,5 +1,6 @@
 import { mapInputs } from "#sql/bind/plan-walk.ts";
 import type { QueryPlan } from "#sql/bind/query-plan.ts";
+import { readsLargeCatalog } from "./catalog-shapes.ts";
 import type { RowEstimator } from "./estimate-rows.ts";
 import { mayHaveWideStep } from "./wide-steps.ts";
 
@@ -28,8 +29,12 @@ export function estimateCtes(
       return { ...plan, ctes, body: below(plan.body) };
     }
     case "recursive":
-      // The step reads one round. It is planned for the smallest only where larger ones can get a plan of their own.
-      estimates.set(plan.cteId, mayHaveWideStep(plan) ? 1 : undefined);
+      // The step reads one round. It is planned for the smallest only where larger ones can get a plan of their own,
+      // or where it follows types or dependencies through the catalog.
+      estimates.set(
+        plan.cteId,
+        mayHaveWideStep(plan) || readsLargeCatalog(plan.step) ? 1 : undefined,
+      );
       return mapInputs(plan, below);
     default:
       return mapInputs(plan, below);

@@ -13,8 +13,10 @@ import type {
   LimitPlan,
   QueryPlan,
   ScanPlan,
+  VirtualScanPlan,
 } from "#sql/bind/query-plan.ts";
 import type { StatisticsSource } from "#sql/plan/statistics.ts";
+import { catalogRows, catalogShares } from "./catalog-shapes.ts";
 import { allOf, conjunctsOf } from "./conjuncts.ts";
 import {
   estimateKeys,
@@ -37,7 +39,6 @@ const guess = {
   tableRows: 1000,
   functionRows: 1000,
   unnestedRows: 100,
-  virtualRows: 200,
   /** For a LIMIT that is a parameter. */
   limitRows: 100,
   /** Ten rounds, each with ten times the rows of the start. */
@@ -61,7 +62,7 @@ export interface EstimatorContext extends KnownRun {
 
 /** The column of a table that a slot has its values from. */
 interface Origin {
-  readonly scan: ScanPlan;
+  readonly scan: ScanPlan | VirtualScanPlan;
   /** In the row of the scan. */
   readonly slot: number;
   readonly shares: ValueShares;
@@ -170,7 +171,7 @@ export class RowEstimator {
           ? this.#scanRows(plan)
           : this.#scanRows({ ...plan, skipping: undefined }) * plan.skipping.expected.share;
       case "virtualScan":
-        return guess.virtualRows * this.#selectivity(plan.filter, plan);
+        return catalogRows(plan.table) * this.#selectivity(plan.filter, plan);
       case "values":
       case "longValues":
         return plan.rows.length;
@@ -361,7 +362,7 @@ export class RowEstimator {
     const mayBeUnique = isOfOneTable && origins.every(({ shares }) => distinct >= shares.tableRows);
     const isUnique =
       mayBeUnique &&
-      origins[0] !== undefined &&
+      origins[0]?.scan.kind === "scan" &&
       hasKeyIn(origins[0].scan, new Set(origins.map(({ slot }) => slot)));
     return {
       distinct,
@@ -379,8 +380,8 @@ export class RowEstimator {
     const origins = this.#originsOf(plan, slots);
     if (origins === undefined) return undefined;
     const rows = this.rows(plan);
-    const left = ({ scan, runs }: Origin, distinct: number): number => {
-      const all = this.tableRows(scan.table) ?? guess.tableRows;
+    const left = ({ scan, runs, shares }: Origin, distinct: number): number => {
+      const all = shares.tableRows;
       // A value is gone only if all of its rows are.
       return distinct * (1 - (1 - Math.min(1, (runs * this.rows(scan)) / all)) ** (all / distinct));
     };
@@ -402,6 +403,10 @@ export class RowEstimator {
     switch (plan.kind) {
       case "scan": {
         const shares = this.#sharesOf(plan.table, plan.columnIds[slot]);
+        return shares && { scan: plan, slot, shares, runs: 1 };
+      }
+      case "virtualScan": {
+        const shares = catalogShares(plan.table, slot);
         return shares && { scan: plan, slot, shares, runs: 1 };
       }
       case "project":
@@ -483,7 +488,7 @@ function combinations(
   origins: readonly Origin[],
   left: (origin: Origin, distinct: number) => number,
 ): number {
-  const byScan = new Map<ScanPlan, readonly [Origin, number]>();
+  const byScan = new Map<Origin["scan"], readonly [Origin, number]>();
   for (const origin of origins) {
     const { scan, shares } = origin;
     const before = byScan.get(scan)?.[1] ?? 1;

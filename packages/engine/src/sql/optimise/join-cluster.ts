@@ -5,7 +5,7 @@ import { mapInputs } from "#sql/bind/plan-walk.ts";
 import type { JoinPlan, QueryPlan } from "#sql/bind/query-plan.ts";
 import { isVolatile, isVolatilePlan } from "#sql/bind/volatility.ts";
 import { conjunctsOf } from "./conjuncts.ts";
-import { readsLargeTable } from "./driven-joins.ts";
+import { readsMuch } from "./driven-joins.ts";
 import type { RowEstimator } from "./estimate-rows.ts";
 import { visitSlots } from "./expression-facts.ts";
 
@@ -57,7 +57,7 @@ export function* clusterOf(
     if (type !== "left" || join.isLateral || join.keepsOrder === true) return false;
     if (right.columns.some((_, slot) => readSlots.has(offset + left.columns.length + slot)))
       return false;
-    if (isDeeper(whole, estimatedDepthMax) || !readsLargeTable(left, estimator)) return false;
+    if (isDeeper(whole, estimatedDepthMax) || !readsMuch(left, estimator)) return false;
     if (isVolatilePlan(right) || (condition !== undefined && isVolatile(condition))) return false;
     return estimator.rows(whole) <= leftShareMax * estimator.rows(join);
   };

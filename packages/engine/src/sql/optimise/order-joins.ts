@@ -3,6 +3,8 @@ import type { Steps } from "#base/steps.ts";
 import type { Expression, SortKey } from "#sql/bind/expression.ts";
 import { inputsOf, mapInputs } from "#sql/bind/plan-walk.ts";
 import type { JoinPlan, LimitPlan, QueryPlan } from "#sql/bind/query-plan.ts";
+import { readsCatalog } from "./catalog-lookups.ts";
+import { readsLargeCatalog } from "./catalog-shapes.ts";
 import { joinCost, sideCost } from "./choose-join.ts";
 import { cost } from "./read-cost.ts";
 import { allOf } from "./conjuncts.ts";
@@ -20,6 +22,7 @@ import {
   type Tie,
 } from "./join-cluster.ts";
 import { joinKey } from "./join-keys.ts";
+import { isEquality } from "./selectivity.ts";
 import { boolType, typeOfColumn } from "#sql/bind/type-ref.ts";
 
 /** Larger clusters keep the order in which they were written, as far as that ties each member to those before it. */
@@ -40,6 +43,9 @@ const costShareMax = 0.9;
 
 /** Rows that are looked up one by one cost about this many times what those of a join of whole tables do. */
 const earlyCostFactor = 30;
+
+/** So many rows may be tried with each row of another member. */
+const smallLeafRowsMax = 100;
 
 /** Only the first rows are wanted. */
 interface Page {
@@ -156,7 +162,12 @@ function* bestOrder(
     leaves.reduce((best, leaf) => (measure(leaf.plan) > measure(best.plan) ? leaf : best));
   const smallest = withMost((plan) => -estimator.rows(plan));
   if (!hasStatistics(leaves, estimator))
-    return yield* greedy(smallest, leaves, conditions, estimator);
+    return yield* greedy(
+      namingLeaf(leaves, conditions, estimator) ?? smallest,
+      leaves,
+      conditions,
+      estimator,
+    );
   const firsts =
     leaves.length > triedLeavesMax ? [smallest, withMost((plan) => estimator.rows(plan))] : leaves;
   const members = new Set(leaves.map(({ plan }) => plan));
@@ -185,6 +196,29 @@ function* bestOrder(
   }
   return tried.reduce((best, order) => (order.cost < best.cost * costShareMax ? order : best))
     .joined;
+}
+
+/**
+ * In a query of the catalog, the member that names the objects: by a filter, or as a list of its own. One that names a schema has as
+ * few rows, but far more that refer to them.
+ */
+function namingLeaf(
+  leaves: readonly Leaf[],
+  conditions: readonly Tie[],
+  estimator: RowEstimator,
+): Leaf | undefined {
+  if (!leaves.some(({ plan }) => readsLargeCatalog(plan))) return undefined;
+  const rowsOf = ({ plan }: Leaf): number => estimator.rows(plan);
+  const isList = (leaf: Leaf): boolean =>
+    !readsCatalog(leaf.plan) &&
+    conditions.some(
+      (tie) => tie.leaves.length === 2 && tie.leaves.includes(leaf) && isEquality(tie.condition),
+    );
+  return leaves
+    .filter(
+      (leaf) => rowsOf(leaf) <= smallLeafRowsMax && (readsLargeCatalog(leaf.plan) || isList(leaf)),
+    )
+    .toSorted((one, other) => rowsOf(one) - rowsOf(other))[0];
 }
 
 /** Below 1 where the first member has an index in the order of the page, so that the joins can stop early. */
@@ -263,7 +297,7 @@ function joinWith(
 ): Step {
   // The side with fewer rows is kept in memory, which is the right one.
   const leafIsProbe = !keepsFirst && estimator.rows(leaf.plan) > estimator.rows(joined.plan);
-  const isDrivenByKeys = leaf.plan.kind === "scan";
+  const isDrivenByKeys = leaf.plan.kind === "scan" || leaf.plan.kind === "virtualScan";
   const [left, right] =
     leafIsProbe && !isDrivenByKeys ? [start(leaf), joined] : [joined, start(leaf)];
   const width = left.plan.columns.length;
@@ -284,7 +318,11 @@ function joinWith(
     keys: [],
     columns: left.plan.columns.concat(right.plan.columns),
   };
-  const isTied = moved.some((condition) => joinKey(condition, width) !== undefined);
+  // `attnum = conkey[n]` is no key for a short series of `n`, but leaves as few rows as one.
+  const isSmall = estimator.rows(leaf.plan) <= smallLeafRowsMax;
+  const isTied = moved.some(
+    (one) => (isSmall && isEquality(one)) || joinKey(one, width) !== undefined,
+  );
   const rows = estimator.rows(plan);
   return {
     joined: { plan, layout, order: [...joined.order, leaf] },

@@ -59,6 +59,19 @@ test.each(searches)(
       );
       expect(found).toEqual(all.filter((row) => row[0] === value));
     }
+    const some = chosen
+      .filter((one) => one !== "0")
+      .slice(-9)
+      .toReversed();
+    const list = [...some, ...some.slice(0, 1)].map((value) => `'${value}'`);
+    for (const condition of [
+      `${column} IN (${list.join()}, NULL)`,
+      `${column} = ANY ('{${some.join()},NULL}')`,
+      list.map((value) => `(${column} = ${value} AND t::text <> '')`).join(" OR "),
+    ]) {
+      const found = await rowsOf(`SELECT ${column}, t::text FROM ${name} t WHERE ${condition}`);
+      expect(found).toEqual(all.filter((row) => some.includes(row[0])));
+    }
     expect(whole).not.toHaveBeenCalled();
   },
 );
@@ -80,4 +93,22 @@ test("a statement that searches for many objects makes all rows once, and lets o
     "SELECT sum((SELECT count(*) FROM pg_attribute WHERE attrelid = c.oid LIMIT 1)) FROM pg_class c";
   expect(await rowsOf(each)).toEqual([[count]]);
   expect(whole.mock.calls.map(([table]) => table.name)).toContain("pg_attribute");
+});
+
+test.each([
+  "attname = 'code' OR attname = 'id'",
+  "attname = 'code' OR attnum = 2",
+  "attname IN ('n', 'id', NULL) AND attnum = ANY ('{3,1,1}')",
+  "attname NOT IN ('oid', 'xmin')",
+  "attnum = ALL ('{}')",
+  "attnum = ANY (NULL::int[])",
+  "attnum <> ANY ('{1}')",
+  "attrelid = ANY ('{0,items,cheap}'::regclass[])",
+  "attrelid = (-1)::oid OR attrelid = 'items'::regclass",
+])("rows that are kept are searched for %s, and come in their order", async (condition) => {
+  const rowsWhere = (filter: string) =>
+    rowsOf(`SELECT attrelid, attname FROM pg_attribute WHERE ${filter}`);
+  const expected = await rowsWhere(`coalesce(${condition}, false)`);
+  // The second scan of the same rows makes their index.
+  expect([await rowsWhere(condition), await rowsWhere(condition)]).toEqual([expected, expected]);
 });

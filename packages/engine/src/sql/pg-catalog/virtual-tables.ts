@@ -7,7 +7,7 @@ import { analysisRows, countedRows, readSummaries } from "./analysis-rows.ts";
 import { conversionRelationRows } from "./conversion-rows.ts";
 import { dependRelationRows } from "./depend-rows.ts";
 import { extensionRelationRows } from "./extension-rows.ts";
-import { allObjects, objectsWith } from "./few-objects.ts";
+import { allObjects, objectSearch } from "./few-objects.ts";
 import { informationSchemaRows } from "./information-schema-rows.ts";
 import { lockRelationRows } from "./lock-rows.ts";
 import { operatorClassRelationRows } from "./operator-class-rows.ts";
@@ -45,7 +45,7 @@ const changing: ReadonlySet<string> = new Set(["pg_locks", "pg_settings", "pg_se
 interface MadeRows {
   readonly snapshot: CatalogSnapshot;
   readonly byTable: Map<number, readonly Row[]>;
-  /** By relation, how often rows were made of a few objects. */
+  /** By relation, for how many values rows were made of a few objects. */
   readonly searchCounts: Map<number, number>;
 }
 
@@ -69,13 +69,12 @@ function madeBy(run: StatementRun): MadeRows {
 export const virtualRows: VirtualRows = {
   rowsAround(wanted, table, run) {
     const { snapshot, byTable, searchCounts } = madeBy(run);
-    const count = searchCounts.get(table.id) ?? 0;
     const isSequence = snapshot.findSequenceById(table.id) !== undefined;
-    if (isSequence || byTable.has(table.id) || count >= searchesMax) return undefined;
-    const objects = objectsWith(wanted, table, snapshot);
-    if (objects === undefined) return undefined;
-    searchCounts.set(table.id, count + 1);
-    return makeRows(table, run, objects);
+    const search = isSequence || byTable.has(table.id) ? undefined : objectSearch(wanted, table);
+    const count = (searchCounts.get(table.id) ?? 0) + (search?.values.length ?? 0);
+    if (search === undefined || count > searchesMax) return undefined;
+    searchCounts.set(table.id, count);
+    return makeRows(table, run, search.narrowing(snapshot, search.values));
   },
 
   async rows(table, run) {
@@ -117,7 +116,7 @@ const shared: ReadonlySet<string> = new Set([
 const sharedRows = new WeakMap<CatalogSnapshot, Map<number, SharedRows>>();
 
 interface SharedRows {
-  /** The styles of constants, the search path, and the session, whose temporary tables come first in it. For pg_class also the counts of rows. */
+  /** The styles of constants, the user, the search path, and the temporary schema, which comes first in it. For pg_class also the counts of rows. */
   readonly scope: string;
   readonly rows: WeakRef<readonly Row[]>;
 }
@@ -125,10 +124,17 @@ interface SharedRows {
 async function keptRows(table: VirtualTableDescriptor, run: StatementRun): Promise<readonly Row[]> {
   if (!shared.has(table.name)) return makeRows(table, run);
   const { snapshot } = run.catalog;
-  const { backendPid, searchPath } = run.context.session;
+  const { currentUser, searchPath } = run.context.session;
+  const temporarySchema = run.context.catalog.findNamespace("pg_temp");
   const summaries = table.name === "pg_class" ? await readSummaries(sourceOf(run)) : undefined;
   const counts = summaries && snapshot.tables.map((one) => countedRows(summaries, one));
-  const scope = JSON.stringify([backendPid, searchPath, run.context.format, counts]);
+  const scope = JSON.stringify([
+    currentUser,
+    temporarySchema,
+    searchPath,
+    run.context.format,
+    counts,
+  ]);
   const byTable = sharedRows.get(snapshot) ?? new Map<number, SharedRows>();
   sharedRows.set(snapshot, byTable);
   const kept = byTable.get(table.id);

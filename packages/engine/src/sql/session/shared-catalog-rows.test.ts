@@ -7,7 +7,7 @@ async function defaultOfId(session: Session, before = ""): Promise<unknown> {
   if (before !== "") expect((await runText(session, before)).error).toBeUndefined();
   const { results } = await runText(
     session,
-    "SELECT column_default FROM information_schema.columns WHERE table_name = 'items'",
+    "SELECT column_default FROM information_schema.columns WHERE table_name LIKE 'item_'",
   );
   return results[0]?.rows[0]?.[0];
 }

@@ -1,0 +1,99 @@
+import { afterEach, beforeAll, expect, test, vi } from "vitest";
+import { runText, SqlClient } from "#testing/sql-client.ts";
+import { virtualRows } from "./virtual-tables.ts";
+
+let session: Parameters<typeof runText>[0];
+
+async function rowsOf(text: string): Promise<readonly string[]> {
+  const { results, error } = await runText(session, text);
+  expect(error).toBeUndefined();
+  return results.at(-1)?.rows.map((row) => row.join(" ")) ?? [];
+}
+
+const tableCount = 150;
+
+beforeAll(async () => {
+  session = await (await SqlClient.inMemory()).connect();
+  const tables = Array.from(
+    { length: tableCount },
+    (_, at) =>
+      `CREATE TABLE t${at + 1} (id int PRIMARY KEY, parent int DEFAULT 7 REFERENCES t${at})`,
+  );
+  await rowsOf(`CREATE TABLE t0 (id int PRIMARY KEY); ${tables.join(";")};
+    CREATE TYPE mood AS ENUM ('glad'); CREATE TYPE pair AS (moods mood[], n int)`);
+});
+
+afterEach(() => void vi.restoreAllMocks());
+
+const foreignKeys = `SELECT child.relname, own.attname, parent.relname, key.attname
+  FROM pg_namespace n, pg_class child, pg_attribute own, pg_class parent, pg_attribute key, pg_constraint k, generate_series(1, 32) at
+  WHERE n.oid = child.relnamespace AND n.nspname = 'public' AND k.contype = 'f' AND k.conrelid = child.oid AND k.confrelid = parent.oid
+    AND own.attrelid = child.oid AND own.attnum = k.conkey[at] AND key.attrelid = parent.oid AND key.attnum = k.confkey[at]`;
+
+/** Drivers and ORMs ask in these ways. Sent for each table, a query that makes all rows of a relation takes the square of their number. */
+test.each([
+  [
+    "the table is named behind a left join",
+    `SELECT attname, pg_get_expr(adbin, adrelid) FROM pg_attribute LEFT JOIN pg_attrdef ON adrelid = attrelid AND adnum = attnum
+      JOIN pg_type y ON y.oid = atttypid JOIN pg_class c ON c.oid = attrelid WHERE relname = 't9' AND attnum > 0`,
+    ["id ", "parent 7"],
+  ],
+  [
+    "its schema is named first",
+    `SELECT conname FROM pg_namespace n, pg_constraint, pg_class c
+      WHERE n.oid = connamespace AND c.oid = conrelid AND nspname = 'public' AND relname = 't9' AND contype = 'p'`,
+    ["t9_pkey"],
+  ],
+  [
+    "the keys of all indexes are unnested first",
+    `SELECT attname FROM (SELECT indrelid, key FROM pg_index, unnest(indkey) key) i JOIN pg_class c ON c.oid = indrelid
+      LEFT JOIN pg_attribute ON attrelid = c.oid AND attnum = key WHERE relname = 't9'`,
+    ["id"],
+  ],
+  [
+    "a list of names",
+    `SELECT relname, attname FROM pg_class c LEFT JOIN pg_attribute ON attrelid = c.oid AND attnum = 2
+      WHERE relname IN ('t9'::varchar, 't0'::varchar)`,
+    ["t0 ", "t9 parent"],
+  ],
+  [
+    "a list of columns, with integers for oids",
+    `SELECT attname FROM pg_namespace n JOIN pg_class c ON relnamespace = n.oid JOIN pg_attribute ON attrelid = c.oid
+      JOIN (SELECT 1259 AS id, 1 AS at UNION ALL SELECT 1259, 2) v ON c.oid = v.id AND attnum = v.at`,
+    ["oid", "relname"],
+  ],
+  [
+    "a type with all that it is made of",
+    `WITH RECURSIVE info AS NOT MATERIALIZED (
+        SELECT y.oid, typname, typelem, CASE WHEN typtype = 'c' THEN (SELECT array_agg(atttypid) FROM pg_attribute JOIN pg_class c ON c.oid = attrelid
+          WHERE reltype = y.oid) END AS fields FROM pg_type y),
+      tree AS (SELECT * FROM info WHERE typname = 'pair' UNION ALL
+        SELECT info.* FROM info, tree WHERE info.oid = tree.typelem AND tree.typelem <> 0 OR info.oid = ANY (tree.fields))
+      SELECT typname FROM tree`,
+    ["pair", "int4", "_mood", "mood"],
+  ],
+  ["the foreign keys of a table", `${foreignKeys} AND child.relname = 't9'`, ["t9 parent t8 id"]],
+])("a query of few objects makes only their rows: %s", async (_, text, expected) => {
+  const whole = vi.spyOn(virtualRows, "rows");
+  expect((await rowsOf(text)).toSorted()).toEqual(expected.toSorted());
+  const names = whole.mock.calls.map(([table]) => table.name);
+  expect(names.filter((name) => name !== "pg_namespace")).toEqual([]);
+});
+
+test("a query of all foreign keys does not pair all columns of their tables", async () => {
+  expect(await rowsOf(foreignKeys)).toHaveLength(tableCount);
+  const plan = await rowsOf(`EXPLAIN (ANALYZE, TIMING OFF, SUMMARY OFF) ${foreignKeys}`);
+  const joined = plan.map((line) =>
+    Number(/(?:Join|Loop).*actual rows=(\d+)/.exec(line)?.[1] ?? 0),
+  );
+  // A table has eight columns with the system's.
+  expect(Math.max(...joined)).toBe(8 * tableCount);
+});
+
+test("searches give way to a hash join where the objects turn out to be many", async () => {
+  const text = `SELECT count(*) FROM pg_class c JOIN pg_index ON indrelid = c.oid WHERE relname LIKE 't%'`;
+  expect(await rowsOf(text)).toEqual([String(tableCount + 1)]);
+  expect(await rowsOf(`EXPLAIN (ANALYZE) ${text}`)).toContainEqual(
+    expect.stringContaining("Hashed after"),
+  );
+});
