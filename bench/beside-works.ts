@@ -20,6 +20,7 @@ import { besideReports, reportNames, reportsMs, seedSold } from "./report-works.
 import { restoreMs, restoreNames } from "./restore-works.ts";
 import { median } from "./statistics.ts";
 import { serveFrom, type HoloCluster, type Target } from "./targets.ts";
+import { schemaNames, schemasMs, seedTables } from "./schema-works.ts";
 import { textNames, textsMs } from "./text-works.ts";
 import { seedPayments, typeNames, typesMs } from "./type-works.ts";
 
@@ -328,6 +329,14 @@ export const works: readonly Work[] = [
     prepare: seedTpcb,
     restarts: true,
     measure: (target) => load("tpcb")(target, 3),
+  },
+  // This comes last, since its thousand tables stay.
+  {
+    name: "schemas",
+    lines: schemaNames.map((name) => ({ name, unit: "ms" })),
+    beside: "single",
+    prepare: seedTables,
+    measure: schemasMs,
   },
 ];
 

@@ -125,10 +125,14 @@ interface StoredRelations {
  *
  * - Two snapshots share the descriptor objects that did not change between them.
  * - `version` names a committed catalog; it is undefined inside a transaction that changed schema,
- *   and what is derived from such a snapshot must not outlive the transaction.
+ *   and what is derived from such a snapshot must not be used by another transaction.
  */
 export class CatalogSnapshot {
+  static #lastDraft = 0;
+
   readonly version: number | undefined;
+  /** What plans are kept under: the version, or where that is undefined, a negative number that no other snapshot has. */
+  readonly edition: number;
   readonly virtualTables: VirtualTables;
   readonly #surroundings: Surroundings;
   readonly #relations: Relations;
@@ -143,6 +147,7 @@ export class CatalogSnapshot {
     lookups: RelationLookups,
   ) {
     this.version = version;
+    this.edition = version ?? --CatalogSnapshot.#lastDraft;
     this.virtualTables = virtualTables;
     this.#surroundings = surroundings;
     this.#relations = relations;

@@ -265,7 +265,7 @@ export class RandomLiterals {
     "INSERT INTO q SELECT g, g FROM generate_series(1, 8) g",
     "CREATE SCHEMA other",
     "CREATE TABLE other.t (id text PRIMARY KEY, a text, b int, c int)",
-    "INSERT INTO t (id, a, c, f) SELECT g, g, 'a', '2024-01-01' FROM generate_series(1, 6) g",
+    "INSERT INTO t (id, a, c, f) SELECT g, g, 'a', '2024-01-01' FROM generate_series(1, 5) g",
     "INSERT INTO other.t SELECT g::text, 'a', g, g FROM generate_series(1, 6) g",
     "INSERT INTO k SELECT 'a', g, g FROM generate_series(1, 6) g",
   ];

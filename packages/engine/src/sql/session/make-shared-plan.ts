@@ -33,9 +33,9 @@ export function makeSharedPlan(
   const { node, free } = freeLiterals(parsed, literals, places);
   const catalog = state.scope.bindCatalog();
   const { evalContext } = catalog;
-  const statistics = new PlanStatistics(state.engine.statistics, undefined);
+  const statistics = new PlanStatistics(state.engine.statistics, state.transaction?.kv);
   const planning = { statistics, evalContext, onLongCall };
-  const { version } = catalog.snapshot;
+  const { edition } = catalog.snapshot;
   try {
     const own = withoutThread(bindInSteps(parsed, catalog, []));
     if (own.statement.kind !== "query" || !own.isReusable) return undefined;
@@ -44,7 +44,7 @@ export function makeSharedPlan(
     if (freed.statement.kind !== "query" || !freed.isReusable) return undefined;
     if (expressionsOf(freed.statement.plan).some(readsIntervalFields)) return undefined;
     if (dependsOnEqualConstants(freed.statement.plan)) return undefined;
-    const query = allSteps(PlannedQuery.inSteps(freed, freed.statement, version, planning));
+    const query = allSteps(PlannedQuery.inSteps(freed, freed.statement, edition, planning));
     const constants = constantParts(freed.statement.plan);
     const parts = { query, parsed, literals, free, constants, statistics };
     const unchecked = new SharedPlan({ ...parts, ranges: [] });
@@ -62,12 +62,14 @@ export function makeSharedPlan(
       return undefined;
     }
     // … and the optimiser must have had no use for the constants.
-    const ownQuery = allSteps(PlannedQuery.inSteps(own, own.statement, version, planning));
+    const ownQuery = allSteps(PlannedQuery.inSteps(own, own.statement, edition, planning));
     return readsAlike(ownQuery.plan, plan) && statistics.isCurrent ? shared : undefined;
   } catch (error) {
     // What parameters cannot express is planned by itself.
     if (isSqlError(error)) return undefined;
     throw error;
+  } finally {
+    statistics.detach();
   }
 }
 

@@ -14,7 +14,12 @@ export async function planInnerQuery(
 ): Promise<PlannedQuery> {
   const pacer = state.newPacer();
   const context = { statistics, evalContext: state.scope.context() };
-  const steps = PlannedQuery.inSteps({ ...bound, statement: query }, query, undefined, context);
+  const steps = PlannedQuery.inSteps(
+    { ...bound, statement: query },
+    query,
+    state.scope.snapshot.edition,
+    context,
+  );
   const planned = await inSteps(steps, pacer);
   if (isLongText(state.statementText)) await inSteps(planned.compileAhead(), pacer);
   return planned;

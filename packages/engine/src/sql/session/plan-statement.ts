@@ -147,20 +147,20 @@ async function bindAndPlan(
   if (need !== undefined) requireClusterVersion(state.engine.knobs, need.version, need.what);
   if (pacer !== undefined) await pacer.pace();
   if (bound.statement.kind !== "query") return { kind: "utility", bound };
-  const { version } = bindCatalog.snapshot;
+  const { edition } = bindCatalog.snapshot;
   const planMs = clock.monotonicMs();
   const { statement } = bound;
   const query = await withStatistics(state, (statistics) => {
     const context = { statistics, evalContext: bindCatalog.evalContext };
-    const planning = PlannedQuery.inSteps(bound, statement, version, context);
+    const planning = PlannedQuery.inSteps(bound, statement, edition, context);
     // A short text, too, may have costly constants.
     return inSteps(planning, pacer ?? state.newPacer());
   });
   if (pacer !== undefined) await inSteps(query.compileAhead(), pacer);
   state.trace.add("plan", planMs);
   if (pacer !== undefined) await pacer.pace();
-  if (query.isReusable && version !== undefined) {
-    const key = planCacheKey(parsed.text, parameterTypeOids, version, planKey(state));
+  if (query.isReusable) {
+    const key = planCacheKey(parsed.text, parameterTypeOids, edition, planKey(state));
     const { cache, sharedPlans, memory } = state.engine;
     // A short text may have a large plan, by its views or by constants that were computed.
     if (memory.takeCallToShed()) {
@@ -177,10 +177,9 @@ function findCached(
   parsed: ParsedStatement,
   parameterTypeOids: readonly number[],
 ): PlannedQuery | undefined {
-  const { version } = state.scope.snapshot;
-  if (version === undefined) return undefined;
+  const { edition } = state.scope.snapshot;
   const known = state.engine.cache.findPlan(
-    planCacheKey(parsed.text, parameterTypeOids, version, planKey(state)),
+    planCacheKey(parsed.text, parameterTypeOids, edition, planKey(state)),
   );
   return known?.hasCurrentStatistics === true ? known : undefined;
 }

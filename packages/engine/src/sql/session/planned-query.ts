@@ -115,8 +115,8 @@ export class PlannedQuery {
   readonly tables: readonly TableDescriptor[];
   readonly columns: readonly OutputColumn[] | undefined;
   readonly parameterTypeOids: readonly number[];
-  /** The catalog it was planned under; undefined: one that is not committed. */
-  readonly catalogVersion: number | undefined;
+  /** Of the catalog snapshot that it was planned under. */
+  readonly catalogEdition: number;
   /** Names tables, real or virtual: what it means depends on the catalog. */
   readonly readsCatalog: boolean;
   /** Its expressions look at the catalog, so that it must be the right one before they run. */
@@ -149,7 +149,7 @@ export class PlannedQuery {
   /** `plan` is the query's, optimised. */
   private constructor(
     { bound, query, plan, givesMany, readsAll, mayFallBack }: Planning,
-    catalogVersion: number | undefined,
+    catalogEdition: number,
     statistics: PlanStatistics,
     guessed: Guessed | undefined,
   ) {
@@ -165,7 +165,7 @@ export class PlannedQuery {
     this.tables = bound.tables;
     this.columns = bound.columns;
     this.parameterTypeOids = bound.parameterTypeOids;
-    this.catalogVersion = catalogVersion;
+    this.catalogEdition = catalogEdition;
     this.readsNames = bound.readsNames;
     this.readsCatalog =
       bound.readsNames || bound.tables.length > 0 || countOf(this.plan, "virtualScan") > 0;
@@ -178,7 +178,7 @@ export class PlannedQuery {
   static *inSteps(
     bound: BoundStatement,
     query: QueryStatement,
-    catalogVersion: number | undefined,
+    catalogEdition: number,
     context: PlanningContext,
   ): Steps<PlannedQuery> {
     const open: Guess[] = [];
@@ -214,7 +214,7 @@ export class PlannedQuery {
     const mayFallBack = isQuick && !readsAll && mayStopEarly(plan) && !isVolatilePlan(plan);
     const parts = { bound, query, plan, givesMany, readsAll, mayFallBack };
     if (listeners === undefined || !isQuick) {
-      return new PlannedQuery(parts, catalogVersion, statistics, undefined);
+      return new PlannedQuery(parts, catalogEdition, statistics, undefined);
     }
     const switches = hasVariants ? findSwitches(query.plan) : [];
     const patternCalls = hasVariants && patterns.length > 0 ? findPatternCalls(query.plan) : [];
@@ -227,7 +227,7 @@ export class PlannedQuery {
     const guessed = hasGuessed
       ? { bound, query, scans, patterns, patternCalls, switches, indexes, lists }
       : undefined;
-    return new PlannedQuery(parts, catalogVersion, statistics, guessed);
+    return new PlannedQuery(parts, catalogEdition, statistics, guessed);
   }
 
   /** False once the statistics that it was made by have been replaced. It still gives the right rows. */
@@ -274,7 +274,7 @@ export class PlannedQuery {
       const ofClass = { ...context, parameters: sizes.values };
       return sized.keep(
         sizes,
-        yield* PlannedQuery.inSteps(bound, query, this.catalogVersion, ofClass),
+        yield* PlannedQuery.inSteps(bound, query, this.catalogEdition, ofClass),
       );
     }
     const plan = withConstants(
@@ -282,7 +282,7 @@ export class PlannedQuery {
       parameters,
       parametersOf(narrowing.map(({ pattern }) => pattern)),
     );
-    return yield* PlannedQuery.inSteps(bound, { ...query, plan }, this.catalogVersion, context);
+    return yield* PlannedQuery.inSteps(bound, { ...query, plan }, this.catalogEdition, context);
   }
 
   /** The plan that these values take, if it is kept for later runs. It is made in one go. */
@@ -303,7 +303,7 @@ export class PlannedQuery {
     const { bound, query } = this.#source;
     const statistics = this.#statistics;
     const context = { statistics, evalContext: scope.context(), parameters, readsAll: true };
-    const whole = allSteps(PlannedQuery.inSteps(bound, query, this.catalogVersion, context));
+    const whole = allSteps(PlannedQuery.inSteps(bound, query, this.catalogEdition, context));
     const estimator = new RowEstimator(context);
     const cost = fullCost(whole.plan, estimator);
     if (cost === undefined || (fullCost(this.plan, estimator) ?? 0) < fallbackGainMin * cost) {
@@ -324,7 +324,7 @@ export class PlannedQuery {
     if (kept !== undefined) return kept;
     const context = { statistics: this.#statistics, evalContext: scope.context() };
     const varied = { ...query, plan: plan() };
-    const planned = yield* PlannedQuery.inSteps(bound, varied, this.catalogVersion, context);
+    const planned = yield* PlannedQuery.inSteps(bound, varied, this.catalogEdition, context);
     if (path !== undefined && plans.size < keptVariantsMax) {
       plans.set(path, planned);
       planned.#variants = { plans, path };

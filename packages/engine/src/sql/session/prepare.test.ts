@@ -1,10 +1,11 @@
-import { expect, test, vi } from "vitest";
+import { expect, onTestFinished, test, vi } from "vitest";
 import { CatalogStore } from "#catalog/store.ts";
 import { simRuntime } from "#runtime/sim/sim-runtime.ts";
 import { MemoryKv } from "#testing/memory-kv.ts";
 import { oids } from "#sql/types/builtin-types.ts";
 import { openSplitTable } from "#testing/split-table.ts";
 import { CollectingSink, runText, showResult, SqlClient } from "#testing/sql-client.ts";
+import { PlannedQuery } from "./planned-query.ts";
 
 test("queries are described without reading the catalog while it is promised, and never as it was", async () => {
   const { cluster, time, run } = await openSplitTable({
@@ -139,3 +140,32 @@ test.for(["SERIALIZABLE", "READ COMMITTED"])(
     expect(insert.parameterTypeOids).toEqual([oids.text]);
   },
 );
+
+test("a block that has changed the schema plans a statement anew only after a further change, or ANALYZE", async () => {
+  const session = await (await SqlClient.inMemory()).connect();
+  const run = async (text: string) => {
+    const { results, error } = await runText(session, text);
+    expect(error).toBeUndefined();
+    return results.at(-1)?.rows;
+  };
+  await run(`BEGIN; CREATE TABLE t (id serial PRIMARY KEY, v int DEFAULT 1); CREATE INDEX ON t (v);
+    PREPARE add AS INSERT INTO t DEFAULT VALUES RETURNING v; PREPARE find AS SELECT count(id) FROM t WHERE v = 9`);
+  const planning = vi.spyOn(PlannedQuery, "inSteps");
+  onTestFinished(() => planning.mockRestore());
+  /** Whether the first of three runs is planned, and their rows. The others must not be. */
+  const after = async (change: string, text: string) => {
+    await run(change);
+    planning.mockClear();
+    const rows = await run(text);
+    const { length } = planning.mock.calls;
+    expect([await run(text), await run(text)]).toEqual([rows, rows]);
+    expect(planning).toHaveBeenCalledTimes(length);
+    return [length > 0, rows?.[0]?.[0]];
+  };
+  expect(await after("SAVEPOINT s", "EXECUTE add")).toEqual([false, "1"]);
+  expect(await after("ALTER TABLE t ALTER v SET DEFAULT 2", "EXECUTE add")).toEqual([true, "2"]);
+  expect(await after("ROLLBACK TO s", "EXECUTE add")).toEqual([false, "1"]);
+  for (const turn of [1, 2])
+    expect(await after("ANALYZE t", "EXECUTE find"), `ANALYZE ${turn}`).toEqual([true, "0"]);
+  expect(await after("COMMIT", "EXECUTE add")).toEqual([true, "1"]);
+});

@@ -67,7 +67,7 @@ export async function prepareStatement(
     const { query } = found.shared.plan;
     state.requireTransactionAt(undefined);
     const isCurrent =
-      query.catalogVersion === state.scope.snapshot.version &&
+      query.catalogEdition === state.scope.snapshot.edition &&
       (await hasKnownShape(state, request.name, query, query.parameterTypeOids));
     const { columns } = query;
     if (isCurrent) return prepared("query", { parameterTypeOids: [], columns }, query);
@@ -117,7 +117,7 @@ async function hasKnownShape(
   const isPresent = !needsSnapshot && kv.readTimestamp === undefined && table !== undefined;
   if (isPresent && catalog.presumes(tablePrefix(table.id))) return true;
   await catalog.reload();
-  return catalog.snapshot.version === query.catalogVersion;
+  return catalog.snapshot.edition === query.catalogEdition;
 }
 
 /** Statements that give the rows of another one have its columns. */
@@ -157,8 +157,7 @@ export function currentQuery(
   if (!known.readsCatalog) return known;
   if (prepared.searchPath !== state.settings.searchPathText) return undefined;
   if (!known.hasCurrentStatistics) return undefined;
-  const { version } = state.scope.snapshot;
-  return version !== undefined && known.catalogVersion === version ? known : undefined;
+  return known.catalogEdition === state.scope.snapshot.edition ? known : undefined;
 }
 
 /** The query of a prepared statement under the catalog that the transaction has now. */

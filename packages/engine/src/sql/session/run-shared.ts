@@ -24,7 +24,7 @@ export async function runShared(
     assert(planned.kind === "query", "a query stays a query");
     return planned.query;
   };
-  const isCurrent = plan.query.catalogVersion === state.scope.snapshot.version;
+  const isCurrent = plan.query.catalogEdition === state.scope.snapshot.edition;
   const query = isCurrent ? plan.query : await planAlone();
   return runQuery(state, query, { ...invocation, parameters: values }, planAlone);
 }

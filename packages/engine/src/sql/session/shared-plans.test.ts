@@ -268,7 +268,47 @@ test("the statements of a batch share their plan, but not beyond a change of the
   await compare(updates);
   expect(plans.shared).toBe(3);
   await compare(`ALTER TABLE t ADD c int DEFAULT 7; ${updates}; ALTER TABLE t DROP a; ${updates}`);
-  expect(plans.shared).toBe(3);
+  // Three more before the DROP, and none behind it, where the statement fails.
+  expect(plans.shared).toBe(6);
+});
+
+test("texts give the same with shared plans as without in a block that changes the schema, and takes changes back", async () => {
+  const { plans, compare } = await openPair(["BEGIN", ...RandomLiterals.setup]);
+  const texts = new RandomLiterals(7);
+  for (let count = 0; count < 400; count++) {
+    if (count % 100 === 50) await compare(`CREATE TABLE later${count} ()`);
+    const text = texts.next();
+    if (/BEGIN|COMMIT|ROLLBACK/.test(text)) continue;
+    await compare("SAVEPOINT s");
+    await compare(text);
+    await compare("ROLLBACK TO s");
+  }
+  expect(plans.shared).toBeGreaterThan(20);
+});
+
+test("the plans of a block that has changed a table are its own, and end with the change", async () => {
+  const plans = new CountedPlans();
+  const { session, other } = await openNode(plans);
+  for (const text of aRow) await runText(session, text);
+  const widths = async (reader: Session): Promise<readonly number[]> => {
+    const found = new Set<number>();
+    for (let id = 0; id < 6; id++) {
+      const { results } = await runText(reader, `SELECT * FROM t WHERE id = ${id}`);
+      found.add(results[0]?.columns?.length ?? 0);
+    }
+    return [...found];
+  };
+  const [width = 0] = await widths(other);
+  await runText(session, "BEGIN; ALTER TABLE t ADD x int; SAVEPOINT s; ALTER TABLE t ADD y int");
+  expect(await widths(session)).toEqual([width + 2]);
+  const before = plans.shared;
+  expect(await widths(other)).toEqual([width]);
+  expect(await widths(session)).toEqual([width + 2]);
+  expect(plans.shared - before).toBe(12);
+  await runText(session, "ROLLBACK TO s");
+  expect(await widths(session)).toEqual([width + 1]);
+  await runText(session, "ROLLBACK; BEGIN; ALTER TABLE t DROP a");
+  expect(await widths(session)).toEqual([width - 1]);
 });
 
 const manyRows = [

@@ -46,7 +46,7 @@ interface Shape {
 }
 
 interface KnownPlan {
-  readonly catalogVersion: number;
+  readonly catalogEdition: number;
   /** Undefined: none was made under this catalog. */
   readonly plan: SharedPlan | undefined;
   /** The texts that were planned by themselves since, but for the first. */
@@ -106,22 +106,21 @@ export class SharedPlans {
     const shape = this.#shapes.get(literals.shape) ?? this.#newShape(parsed, literals);
     const lastBefore = this.#lastTemplate;
     this.#widen(shape, literals);
-    const { version: catalogVersion } = state.scope.snapshot;
-    if (catalogVersion === undefined) return;
+    const { edition: catalogEdition } = state.scope.snapshot;
     const textLength = literals.text.length;
     for (const template of [shape.wide, shape.narrow]) {
       if (template === undefined) continue;
       const key = keyOf(state, template, literals);
       const known = this.#plans.get(key);
-      const current = isCurrent(known, catalogVersion) ? known : undefined;
+      const current = isCurrent(known, catalogEdition) ? known : undefined;
       if (known?.plan !== undefined && current === undefined && known.hits < paidHits)
         template.wasted++;
       const misses = current?.misses ?? 0;
       if (current === undefined && template.number <= lastBefore) {
-        this.#plans.set(key, { catalogVersion, plan: undefined, misses, hits: 0, textLength });
+        this.#plans.set(key, { catalogEdition, plan: undefined, misses, hits: 0, textLength });
       } else if (current?.plan === undefined && isWorthTrying(template, misses)) {
         const plan = makeSharedPlan(state, alone(parsed, literals), literals, template.varying);
-        this.#plans.set(key, { catalogVersion, plan, misses: misses + 1, hits: 0, textLength });
+        this.#plans.set(key, { catalogEdition, plan, misses: misses + 1, hits: 0, textLength });
         if (plan !== undefined) return;
         template.wasted++;
       } else if (current !== undefined) current.misses++;
@@ -139,7 +138,7 @@ export class SharedPlans {
   ): SharedStatement | undefined {
     if (template === undefined) return undefined;
     const known = this.#plans.get(keyOf(state, template, literals));
-    if (known?.plan === undefined || !isCurrent(known, state.scope.snapshot.version))
+    if (known?.plan === undefined || !isCurrent(known, state.scope.snapshot.edition))
       return undefined;
     const { plan } = known;
     const values = plan.values(literals, state.scope);
@@ -206,15 +205,16 @@ function constantAt({ text, starts, ends }: TextLiterals, at: number): string {
   return text.slice(starts[at], ends[at]);
 }
 
-function isCurrent(known: KnownPlan | undefined, catalogVersion: number | undefined): boolean {
+function isCurrent(known: KnownPlan | undefined, catalogEdition: number): boolean {
   return (
-    known?.catalogVersion === catalogVersion && known?.plan?.query.hasCurrentStatistics !== false
+    known?.catalogEdition === catalogEdition && known?.plan?.query.hasCurrentStatistics !== false
   );
 }
 
-/** Of everything besides the catalog that the plan depends on. */
+/** Of everything besides the catalog that the plan depends on. A session that has changed the schema leaves the plans of the others alone. */
 function keyOf(state: SessionState, { number, fixed }: Template, literals: TextLiterals): string {
   let key = `${number}\n${planKey(state)}`;
+  if (state.scope.snapshot.version === undefined) key = `${state.options.processId} ${key}`;
   for (const at of fixed) key += `\0${constantAt(literals, at)}`;
   return key;
 }

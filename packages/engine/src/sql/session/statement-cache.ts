@@ -112,8 +112,8 @@ function requireNoZero(text: string): void {
 export function planCacheKey(
   text: string,
   parameterTypeOids: readonly number[],
-  catalogVersion: number,
+  catalogEdition: number,
   settingsKey: string,
 ): string {
-  return `${catalogVersion}\n${settingsKey}\n${parameterTypeOids.join()}\n${text}`;
+  return `${catalogEdition}\n${settingsKey}\n${parameterTypeOids.join()}\n${text}`;
 }

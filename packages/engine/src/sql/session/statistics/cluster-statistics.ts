@@ -66,6 +66,7 @@ export class ClusterStatistics implements StatisticsView {
   readonly #options: ClusterStatisticsOptions;
   readonly #stored: NodeQuestion<Stored, null> | undefined;
   readonly #uncommitted = new WeakMap<KvTransaction, Map<number, TableStatistics>>();
+  readonly #replaced = new WeakSet<TableStatistics>();
   #summaries:
     | {
         readonly catalogVersion: number | undefined;
@@ -97,6 +98,11 @@ export class ClusterStatistics implements StatisticsView {
 
   uncommittedOf(transaction: KvTransaction, tableId: number): TableStatistics | undefined {
     return this.#uncommitted.get(transaction)?.get(tableId);
+  }
+
+  /** Whether the transaction that has collected these has analysed the table again. */
+  isReplaced(uncommitted: TableStatistics): boolean {
+    return this.#replaced.has(uncommitted);
   }
 
   summaryOf(tableId: number): Promise<TableSummary | undefined> {
@@ -165,6 +171,8 @@ export class ClusterStatistics implements StatisticsView {
     const statistics = this.#merge(table, await this.read(transaction, table.id), collected);
     putStatistics(transaction, statistics);
     const own = this.#uncommitted.get(transaction) ?? new Map<number, TableStatistics>();
+    const before = own.get(table.id);
+    if (before !== undefined) this.#replaced.add(before);
     this.#uncommitted.set(transaction, own.set(table.id, statistics));
     this.#forget(table.id);
   }

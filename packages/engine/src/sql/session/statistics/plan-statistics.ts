@@ -22,6 +22,8 @@ export class PlanStatistics implements StatisticsSource {
   readonly #cluster: ClusterStatistics;
   #transaction: KvTransaction | undefined;
   readonly #used: StatisticsEntry[] = [];
+  /** Those that the transaction has collected itself. */
+  #uncommitted: Set<TableStatistics> | undefined;
   #missing: TableDescriptor[] = [];
   #awaitsUpgrade = false;
 
@@ -36,6 +38,7 @@ export class PlanStatistics implements StatisticsSource {
       return undefined;
     }
     const own = this.#transaction && this.#cluster.uncommittedOf(this.#transaction, table.id);
+    if (own !== undefined) (this.#uncommitted ??= new Set()).add(own);
     const statistics = own ?? this.#entryOf(table)?.statistics;
     if (statistics === undefined) return undefined;
     const { summary } = statistics;
@@ -51,6 +54,8 @@ export class PlanStatistics implements StatisticsSource {
 
   get isCurrent(): boolean {
     for (const entry of this.#used) if (!this.#cluster.cache.isCurrent(entry)) return false;
+    if (this.#uncommitted?.values().some((own) => this.#cluster.isReplaced(own)) === true)
+      return false;
     return !this.isIncomplete && !(this.#awaitsUpgrade && this.#cluster.isEnabled);
   }
 
