@@ -14,6 +14,7 @@ import { encodeWriteBatch } from "#storage/write-batch.ts";
 import { readStepWrites } from "#storage/write-run.ts";
 import { MemoryLogStorage } from "#testing/memory-log-storage.ts";
 import { Applier, type Applied } from "./applier.ts";
+import { ApplyBudget } from "./apply-budget.ts";
 import { encodeLeaseCommand, encodeWriteCommand } from "./command.ts";
 import { noLease } from "./lease.ts";
 import { Proposals } from "./proposals.ts";
@@ -77,6 +78,7 @@ beforeEach(async () => {
     rangeId: 1,
     store,
     clock,
+    budget: new ApplyBudget(clock),
     raft,
     proposals,
     state: () => state,

@@ -8,6 +8,7 @@ import type { RaftNode } from "#raft/raft-node.ts";
 import type { Clock } from "#runtime/ports.ts";
 import type { Apply, RangeStateWrite, Store } from "#storage/store.ts";
 import type { WriteBatch } from "#storage/write-batch.ts";
+import type { ApplyBudget } from "./apply-budget.ts";
 import {
   decodeCommand,
   decodeLargeCommand,
@@ -57,6 +58,8 @@ export interface ApplierOptions {
   readonly rangeId: RangeId;
   readonly store: Store;
   readonly clock: Pick<Clock, "yield" | "monotonicMs">;
+  /** Each replica applies one entry in a turn, whatever is left of it. */
+  readonly budget: ApplyBudget;
   readonly raft: RaftNode;
   readonly proposals: Proposals;
   readonly state: () => ReplicaState | undefined;
@@ -72,12 +75,6 @@ export interface ApplierOptions {
 
 /** Batches larger than this go to the store in slices. */
 const writesPerSlice = 1_000;
-
-/**
- * After so much work, further entries wait for the next turn. A replica that catches up gets thousands at once, and a short one may
- * resolve a thousand intents.
- */
-const sliceMs = 8;
 
 /**
  * Up to this length, a proposer decodes its own command, too. The store keeps the writes for many seconds, and those of the proposal
@@ -159,17 +156,18 @@ export class Applier {
   #drain(): void {
     const queue = this.#isHeld ? [] : this.#queue;
     if (!this.#isHeld) this.#queue = [];
-    const { clock, raft } = this.#options;
-    const untilMs = queue.length > 1 ? clock.monotonicMs() + sliceMs : Infinity;
+    const { budget, raft } = this.#options;
+    if (queue.length > 1) budget.begin();
     let count = 0;
     for (const entry of queue) {
       if (this.#isStopped) return;
       count++;
       let slices = this.#applyEntry(entry);
       if (slices === undefined) {
-        if (count === queue.length || this.#isStopped || clock.monotonicMs() < untilMs) continue;
+        if (queue.length === 1 || budget.spend() || count === queue.length || this.#isStopped)
+          continue;
         raft.applied(entry.index);
-        slices = clock.yield();
+        slices = budget.nextTurn();
       }
       this.#queue = queue.slice(count);
       this.#isBusy = true;

@@ -17,6 +17,7 @@ import type { RangeResponse } from "./range-responses.ts";
 import type { ClearingPace } from "./clearing-pace.ts";
 import type { FinishedTransactions } from "./finished-transactions.ts";
 import { ClosedTimestamps } from "./closed-timestamps.ts";
+import { ApplyBudget } from "./apply-budget.ts";
 import { DataCare } from "./data-care.ts";
 import { GarbageSweeper } from "./garbage-sweeper.ts";
 import type { HlcClock } from "./hlc-clock.ts";
@@ -230,6 +231,7 @@ export class NodeReplicas {
       memory: this.#memory,
       use: this.use,
       loadPeriods: this.loadPeriods,
+      applyBudget: new ApplyBudget(runtime.clock),
       followerChoices: new FollowerChoices(runtime.clock),
       send: (to, rangeId, message, mayWait) => {
         this.#transport.send(to, rangeId, message, mayWait);

@@ -5,6 +5,7 @@ import type { Message } from "#raft/message.ts";
 import type { Runtime } from "#runtime/ports.ts";
 import type { SharedLog } from "#storage/shared-log.ts";
 import type { Store } from "#storage/store.ts";
+import type { ApplyBudget } from "./apply-budget.ts";
 import type { Applied } from "./applier.ts";
 import type { HlcClock } from "./hlc-clock.ts";
 import type { Lease } from "./lease.ts";
@@ -27,6 +28,7 @@ export interface ReplicaHost {
   readonly memory: ServingMemory;
   readonly use: RangeUse<Replica>;
   readonly loadPeriods: LoadPeriods;
+  readonly applyBudget: ApplyBudget;
   readonly followerChoices: FollowerChoices;
   readonly knobs: Pick<
     KnobValues,

@@ -10,6 +10,7 @@ import { MemoryStore, MemoryTables } from "#storage/memory-store.ts";
 import { Store } from "#storage/store.ts";
 import { RaftGroup, type GroupMember } from "#testing/raft-group.ts";
 import { Applier } from "./applier.ts";
+import { ApplyBudget } from "./apply-budget.ts";
 import { encodeLeaseCommand } from "./command.ts";
 import { noLease } from "./lease.ts";
 import { Proposals } from "./proposals.ts";
@@ -58,6 +59,7 @@ beforeEach(async () => {
     rangeId: 1,
     store,
     clock,
+    budget: new ApplyBudget(clock),
     raft,
     proposals: new Proposals(),
     state: () => state,

@@ -127,6 +127,7 @@ export class Replica implements ServedReplica {
       rangeId,
       store: host.store,
       clock: host.runtime.clock,
+      budget: host.applyBudget,
       raft: this.#raft,
       proposals: this.proposals,
       state: () => this.#state,
