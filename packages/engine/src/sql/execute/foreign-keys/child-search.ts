@@ -11,6 +11,7 @@ import { tableCodec } from "#sql/execute/row-codec.ts";
 import { KeptBatches } from "#sql/execute/spill/kept-batches.ts";
 import type { StatementRun } from "#sql/execute/statement-run.ts";
 import { rowTicks } from "#sql/execute/ticks.ts";
+import { ChildSieve } from "./child-sieve.ts";
 import { CloseSpans } from "./close-spans.ts";
 import type { ParentEvent } from "./key-changes.ts";
 import type { Reference } from "./reference.ts";
@@ -54,8 +55,10 @@ export async function* referringRows(
 ): AsyncGenerator<readonly ReferringRow[]> {
   const { child, childIndex } = reference;
   const byKey = new Map<string, ParentEvent>();
+  const sieve = ChildSieve.of(reference);
   for (const event of events) {
     if (!byKey.has(event.parentKey.name)) byKey.set(event.parentKey.name, event);
+    sieve?.want(event.values, run.context);
     const pause = run.pacer.paceAfter(rowTicks);
     if (pause !== undefined) await pause;
   }
@@ -64,7 +67,7 @@ export async function* referringRows(
   if (isWhole && run.locksWrites) await run.lockForWrites(child);
   const isExact =
     childIndex?.places.length === reference.childSlots.length && !childIndex.endsPadded;
-  const search = { run, reference, byKey, rowsMax: onlyOne && isExact ? 1 : 1_024 };
+  const search = { run, reference, byKey, sieve, rowsMax: onlyOne && isExact ? 1 : 1_024 };
   const memory = new KeptBytes(run);
   let found: ReferringRow[] = [];
   let hasYielded = false;
@@ -171,6 +174,7 @@ interface Search {
   readonly reference: Reference;
   /** The events by the name of the key that was lost. */
   readonly byKey: ReadonlyMap<string, ParentEvent>;
+  readonly sieve: ChildSieve | undefined;
   readonly rowsMax: number;
 }
 
@@ -181,7 +185,8 @@ interface FoundChunk {
 }
 
 async function searchChunk(search: Search, place: Place): Promise<FoundChunk> {
-  return readChunk(search, place, await search.run.scan(place.span, { rowsMax: search.rowsMax }));
+  const { rows, rest } = await search.run.scan(place.span, { rowsMax: search.rowsMax });
+  return readChunk(search, place, { rows: search.sieve?.sift(rows) ?? rows, rest });
 }
 
 async function readChunk(
