@@ -79,6 +79,7 @@ const groups = {
     "sql/optimise/unnest-aggregates.ts": { scansMax: 0 },
     "sql/optimise/wide-joins.ts": { spentMin: 1, wholeShare: 0, earlyStopFactor: 1 },
     "sql/optimise/wrong-guesses.ts": { wholeRowsMin: 1 },
+    "sql/pg-catalog/virtual-tables.ts": { searchesMax: 2 },
     "sql/session/planned-query.ts": { manyRows: 1, fallbackGainMin: 0 },
   },
   rows: {
@@ -147,7 +148,8 @@ const groups = {
   },
   ranges: {
     "catalog/garbage.ts": { chunkRows: 4 },
-    "range/applier.ts": { writesPerSlice: 2, sliceMs: 0, decodedAnewBytesMax: 64 },
+    "range/applier.ts": { writesPerSlice: 2, decodedAnewBytesMax: 64 },
+    "range/apply-budget.ts": { turnMs: 0 },
     "range/command.ts": { copiedBytesMax: 64 },
     "range/evaluate.ts": { keysPerSlice: 2, smallCommitBytesMax: 64, manyWritesMin: 2 },
     "range/listed-keys.ts": { keysPerStep: 2 },
