@@ -1,4 +1,5 @@
 import { afterEach, beforeAll, expect, test, vi } from "vitest";
+import { SimRandom } from "#runtime/sim/sim-random.ts";
 import { runText, SqlClient } from "#testing/sql-client.ts";
 import { virtualRows } from "./virtual-tables.ts";
 
@@ -96,4 +97,87 @@ test("searches give way to a hash join where the objects turn out to be many", a
   expect(await rowsOf(`EXPLAIN (ANALYZE) ${text}`)).toContainEqual(
     expect.stringContaining("Hashed after"),
   );
+});
+
+/** For each relation, its columns with the oids of relations, and conditions on it. */
+const members = {
+  pg_class: {
+    keys: ["oid"],
+    filters: [
+      "@.relname = 't9'",
+      "@.relname IN ('t3', 't4_pkey', 'pair')",
+      "@.relname LIKE 't14_'",
+      "@.relkind = 'c'",
+    ],
+  },
+  pg_attribute: {
+    keys: ["attrelid"],
+    filters: [
+      "@.attnum = 2",
+      "@.attname = 'parent' OR @.attname = 'moods'",
+      "@.attrelid = 't3'::regclass",
+    ],
+  },
+  pg_constraint: {
+    keys: ["conrelid", "confrelid", "conindid"],
+    filters: ["@.contype = 'f'", "@.conname = ANY ('{t4_pkey,t9_parent_fkey}')"],
+  },
+  pg_index: { keys: ["indrelid", "indexrelid"], filters: ["@.indisprimary"] },
+  pg_type: {
+    keys: ["typrelid"],
+    filters: ["@.typname IN ('t9', 'mood', '_t3')", "@.typtype = 'c'"],
+  },
+} as const;
+
+/** A join of two to four relations, each of which is named `prefix` and its name. */
+function randomJoin(seed: number, prefix: string): string {
+  const random = new SimRandom(seed);
+  const pick = <Item>(items: readonly Item[]): Item => items[random.integer(items.length)] as Item;
+  const keys: string[] = [];
+  const filters: string[] = [];
+  let from = "";
+  for (let at = 0, count = 2 + random.integer(3); at < count; at++) {
+    const [name, member] = pick(Object.entries(members));
+    const key = `r${at}.${pick<string>(member.keys)}`;
+    const filter = `(${pick<string>(member.filters).replaceAll("@", `r${at}`)})`;
+    // Hundreds of types have 0 for their relation.
+    const isPresent = `${key} <> 0`;
+    if (at === 0) from = `${prefix}${name} r0`;
+    else {
+      const [one, other] = [pick(keys), pick(keys)];
+      const tie = pick([
+        `${key} = ${one}`,
+        `${one} = ${key}`,
+        `${key} = ${one}`,
+        `${key} IN (${one}, ${other})`,
+      ]);
+      from += ` ${pick(["JOIN", "JOIN", "LEFT JOIN"])} ${prefix}${name} r${at} ON ${tie} AND ${pick([isPresent, `${isPresent} AND ${filter}`])}`;
+    }
+    if (at === 0 || random.integer(4) === 0) filters.push(filter);
+    keys.push(key);
+  }
+  return `SELECT ${keys.join()} FROM ${from} WHERE ${filters.join(" AND ")}`;
+}
+
+test("random joins of the catalog give the rows that copies of it do", async () => {
+  const columns = {
+    pg_class: "oid, relname, relkind",
+    pg_attribute: "attrelid, attnum, attname",
+    pg_constraint: "conrelid, confrelid, conindid, contype, conname",
+    pg_index: "indrelid, indexrelid, indisprimary",
+    pg_type: "typrelid, typname, typtype",
+  };
+  // All copies are there before any is filled, since they are in the catalog, too.
+  for (const [name, list] of Object.entries(columns))
+    await rowsOf(`CREATE TABLE copy_${name} AS SELECT ${list} FROM ${name} WITH NO DATA`);
+  for (const [name, list] of Object.entries(columns))
+    await rowsOf(`INSERT INTO copy_${name} SELECT ${list} FROM ${name}`);
+  let withRows = 0;
+  for (let seed = 1; seed <= 100; seed++) {
+    const text = randomJoin(seed, "");
+    const expected = await rowsOf(randomJoin(seed, "copy_"));
+    expect((await rowsOf(text)).toSorted(), text).toEqual(expected.toSorted());
+    if (expected.length > 0) withRows++;
+  }
+  expect(withRows).toBeGreaterThan(10);
 });
