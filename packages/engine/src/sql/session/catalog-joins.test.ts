@@ -1,7 +1,7 @@
 import { afterEach, beforeAll, expect, test, vi } from "vitest";
 import { SimRandom } from "#runtime/sim/sim-random.ts";
+import { virtualRows } from "#sql/pg-catalog/virtual-tables.ts";
 import { runText, SqlClient } from "#testing/sql-client.ts";
-import { virtualRows } from "./virtual-tables.ts";
 
 let session: Parameters<typeof runText>[0];
 
