@@ -1,9 +1,10 @@
 import { once } from "node:events";
-import { connect } from "node:tls";
+import { connect, getCACertificates, setDefaultCACertificates } from "node:tls";
 import { AdminClient } from "@holo-fusion/admin-api/client";
 import pg from "pg";
 import { afterAll, beforeAll, expect, onTestFinished, test } from "vitest";
 import { unreleased } from "#base/version.ts";
+import { whyPeersRefuse } from "#runtime/real/certificates.ts";
 import { FileDisk } from "#runtime/real/file-disk.ts";
 import { NodeSockets } from "#runtime/real/node-sockets.ts";
 import { ProcessMeter } from "#runtime/real/process-meter.ts";
@@ -276,5 +277,28 @@ test.skipIf(!mayRun)(
     await expect(admin.node()).rejects.toMatchObject({ status: "UNAVAILABLE" });
     keys = keysOf("node");
     expect((await admin.node()).restart.command).toContain(path("data"));
+  },
+);
+
+test.skipIf(!mayRun)(
+  "(needs openssl) an empty file of the authority stands for nobody, not for the system's authorities",
+  async () => {
+    folder.issue("public-ca");
+    folder.issue("anybody", { signer: "public-ca", extensions });
+    const roots = getCACertificates();
+    setDefaultCACertificates([read("public-ca.pem")]);
+    tls.caPem = "";
+    onTestFinished(() => {
+      setDefaultCACertificates(roots);
+      tls.caPem = read("ca.pem");
+    });
+    const keys = [
+      `--ca=${path("ca.pem")}`,
+      `--cert=${path("anybody.pem")}`,
+      `--key=${path("anybody.key")}`,
+    ];
+    expect.soft((await ask(node?.addresses.grpc ?? "", ...keys)).code).toBe(1);
+    const own = { certificatePem: read("anybody.pem"), keyPem: read("anybody.key"), caPem: "" };
+    expect(await whyPeersRefuse(own, "127.0.0.1")).toBeDefined();
   },
 );

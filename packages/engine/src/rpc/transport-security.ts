@@ -24,7 +24,7 @@ export interface TlsServer {
   setSecureContext(pems: {
     readonly cert: string;
     readonly key: string;
-    readonly ca: string;
+    readonly ca: Buffer;
   }): void;
 }
 
@@ -34,7 +34,9 @@ export function followRenewals(server: TlsServer, tls: PeerTls, first: PeerTls):
   server.prependListener("connection", () => {
     if (isSameTls(tls, served)) return;
     served = { ...tls };
-    server.setSecureContext({ cert: tls.certificatePem, key: tls.keyPem, ca: tls.caPem });
+    // Node.js takes an empty text for no choice of authority, and trusts all of the system's. An empty buffer trusts none.
+    const ca = Buffer.from(tls.caPem);
+    server.setSecureContext({ cert: tls.certificatePem, key: tls.keyPem, ca });
   });
 }
 

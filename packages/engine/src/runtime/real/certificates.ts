@@ -92,7 +92,13 @@ export async function whyPeersRefuse(
   { certificatePem, keyPem, caPem }: TlsServerOptions & { readonly caPem: string },
   host: string,
 ): Promise<string | undefined> {
-  const options = { cert: certificatePem, key: keyPem, ca: caPem, rejectUnauthorized: false };
+  // An empty text would stand for the system's authorities.
+  const options = {
+    cert: certificatePem,
+    key: keyPem,
+    ca: Buffer.from(caPem),
+    rejectUnauthorized: false,
+  };
   const [near, far] = duplexPair();
   try {
     const server = createServer({ ...options, requestCert: true });
