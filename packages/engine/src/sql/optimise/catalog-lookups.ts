@@ -26,7 +26,7 @@ export function readsCatalog(plan: QueryPlan): boolean {
 }
 
 /** Some of these, such as pg_locks, ask all nodes anew each time that they are read. */
-function readsServerView(plan: QueryPlan): boolean {
+export function readsServerView(plan: QueryPlan): boolean {
   if (plan.kind !== "virtualScan") return inputsOf(plan).some(readsServerView);
   return plan.table.isView && plan.table.schemaName === "pg_catalog";
 }

@@ -50,7 +50,7 @@ const fewValues = 4;
 /** In the other relations, each row is taken to differ from the others in all columns. */
 const otherRows = 200;
 
-/** The same as a column of the large relations has. */
+/** These have `fewValues` rows, so that a join with a large relation finds one for each of its rows. */
 const smallRelations: ReadonlySet<string> = new Set(["pg_namespace", "pg_am", "pg_collation"]);
 
 /** To make a row of the catalog, or to test it if it is kept. */

@@ -8,6 +8,7 @@ import { mapChildren } from "#sql/bind/expression-walk.ts";
 import { inputsOf, pushesLeftRow } from "#sql/bind/plan-walk.ts";
 import type { JoinPlan, QueryPlan } from "#sql/bind/query-plan.ts";
 import { isVolatile, isVolatilePlan } from "#sql/bind/volatility.ts";
+import { readsServerView } from "./catalog-lookups.ts";
 import { catalogScanCost, readsLargeCatalog } from "./catalog-shapes.ts";
 import { allOf, conjunctsOf } from "./conjuncts.ts";
 import type { RowEstimator } from "./estimate-rows.ts";
@@ -39,6 +40,7 @@ export function drivenJoin(join: JoinPlan, driving: Driving): JoinPlan | undefin
   const costMax = driving.costToBeat / gainFactorMin;
   if (join.type === "right" || join.type === "full" || runs * runCost >= costMax) return undefined;
   if (!readsMuch(join.right, estimator) || isVolatilePlan(join.right)) return undefined;
+  if (readsServerView(join.right)) return undefined;
   const width = join.left.columns.length;
   const moved: Expression[] = [];
   const rest: Expression[] = [];

@@ -181,3 +181,10 @@ test("random joins of the catalog give the rows that copies of it do", async () 
   }
   expect(withRows).toBeGreaterThan(10);
 });
+
+test("pg_locks is read once, also in a side that could run for each of a few rows", async () => {
+  const whole = vi.spyOn(virtualRows, "rows");
+  await rowsOf(`SELECT mode, relname FROM (VALUES (1259::oid), (1249), (1247)) v (id)
+    LEFT JOIN (pg_locks l JOIN pg_class c ON c.oid = l.relation) ON c.oid = v.id`);
+  expect(whole.mock.calls.filter(([table]) => table.name === "pg_locks")).toHaveLength(1);
+});
