@@ -33,6 +33,14 @@ test("SSLRequest and GSSENCRequest are declined with one byte each when there is
   expect(client.takeNames().at(-1)).toBe("readyForQuery");
 });
 
+test("who begins with a TLS handshake when there is no TLS is hung up on without a word", async () => {
+  const { dial } = startServer();
+  const client = dial();
+  await client.send(Buffer.from("160301020001", "hex"));
+  expect(client.writes).toEqual([]);
+  expect(client.isClosed).toBe(true);
+});
+
 test("a client of protocol 3.2 with unknown options is told what this server speaks", async () => {
   const { dial } = startServer();
   const client = dial();
