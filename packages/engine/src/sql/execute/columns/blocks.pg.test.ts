@@ -267,6 +267,34 @@ describe.skipIf(oracleUrl === undefined)("blocks give what PostgreSQL gives", ()
     expect(await comparison.runAll([...queries, ...withParameters, ...ofBytes])).toEqual([]);
   });
 
+  test("for searches by the string or the number of a member", async () => {
+    const members = ["->>'a'", "->>'é'", "->>'n'", "->'a'->>'b'", "#>>'{a,1,a}'", "#>>'{}'"];
+    const texts = ["a", "b", "ä", "", "1", "1.0", "01", "-1", "7", "[]", "true", "long".repeat(30)];
+    const parts = ["1", "1.00", '"a"', '""', '"ä"', '{"a": 1}', '{"a": {"é": 1.0}, "b": 2}'];
+    const conditions = [
+      ...members.flatMap((member) => texts.map((text) => `j${member} = '${text}'`)),
+      ...parts.flatMap((part) => [
+        `j @> '${part}'`,
+        `j->'a' @> '${part}'`,
+        `j @> '{"a": ${part}}'`,
+        `j @> '{"é": ${part}, "n": 2}'`,
+      ]),
+      "'a' = j->>'b' OR j->>'n' = '3'",
+      "j->>'a' = j->>'é'",
+      "j->>'a' = y::text",
+      "j->>'a' = NULL",
+    ];
+    const queries = [
+      `INSERT INTO documents (j) SELECT jsonb_build_object('a', m) FROM jsonb_array_elements('["", "ä", -1, true]') m`,
+      ...conditions.map((one) => `SELECT count(*), count(DISTINCT j) FROM documents WHERE ${one}`),
+      "PREPARE search (text, text, jsonb) AS SELECT count(*) FROM documents WHERE j ->> $1 = $2 AND j @> $3",
+      `EXECUTE search ('a', 'a', '{"n": 3}')`,
+      `EXECUTE search ('n', '2', '{"é": "a"}')`,
+      "EXECUTE search (NULL, NULL, NULL)",
+    ];
+    expect(await comparison.runAll(queries)).toEqual([]);
+  });
+
   test("for each row of an outer query anew", async () => {
     const query = `SELECT id, (SELECT sum(abs(x.s - k.s)) FROM facts x WHERE x.t > k.t AND x.i < k.i + 0) FROM kinds k`;
     expect(await comparison.runAll([query])).toEqual([]);

@@ -10,7 +10,7 @@ export type MemberPath = readonly string[];
 
 const keyBytesMax = 96;
 /** A longer document is searched by the expression, which can pause. */
-const documentBytesMax = 16 * 1024;
+export const documentBytesMax = 16 * 1024;
 const headBytes = 5;
 const size = { bytesMin: 2 ** 9, growth: 16, bytesMax: 2 ** 21, bytesPerSlot: 8 } as const;
 /** These begin a key, or the part of it for one path. */

@@ -15,6 +15,7 @@ import type { Comparator } from "#sql/types/compare.ts";
 import type { Datum } from "#sql/types/datum.ts";
 import { kernelOf, type Kernel } from "./arithmetic.ts";
 import { compareColumns, isComparedAsNumbers, sequenceComparator } from "./comparisons.ts";
+import { memberSieveOf } from "./member-search.ts";
 import { asListTest, NumberList, type ListTest } from "./number-lists.ts";
 import { RowByRow, slotsOf } from "./row-by-row.ts";
 import { scaledNumbers } from "./scaled-numbers.ts";
@@ -95,6 +96,13 @@ function filterOf(condition: Expression, compile: Compile): ColumnFilter {
     if (compare !== undefined) return comparison(condition, compile, compare);
   }
   const byRows = filterByRows(condition, compile);
+  const sieve = memberSieveOf(condition);
+  if (sieve !== undefined) {
+    return (block, selection, frame) => {
+      sieve(block, selection, frame);
+      return selection.count > 0 ? byRows(block, selection, frame) : undefined;
+    };
+  }
   const listTest = asListTest(condition);
   if (listTest?.arg.kind === "column")
     return listFilter(listTest, listTest.arg.slot, compile, byRows);

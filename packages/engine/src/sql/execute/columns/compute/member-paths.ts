@@ -33,7 +33,7 @@ function readPaths(expression: Expression, frame: Frame): readonly MemberPath[] 
 }
 
 /** Undefined unless its value is the column's, or a member of that. */
-function pathOf(expression: Expression, frame: Frame): MemberPath | undefined {
+export function pathOf(expression: Expression, frame: Frame): MemberPath | undefined {
   if (expression.kind === "column") return [];
   if (!isOnDocument(expression) || !["->", "#>"].includes(expression.fn.name)) return undefined;
   const start = expression.args[0] && pathOf(expression.args[0], frame);
@@ -41,7 +41,7 @@ function pathOf(expression: Expression, frame: Frame): MemberPath | undefined {
   return start && steps && [...start, ...steps];
 }
 
-function isOnDocument(
+export function isOnDocument(
   expression: Expression,
 ): expression is Call & { readonly syntax: "operator" } {
   if (expression.kind !== "call" || expression.syntax !== "operator") return false;
@@ -49,7 +49,10 @@ function isOnDocument(
 }
 
 /** What the operator looks at in its left side. */
-function looksOf({ fn, args: [, right] }: Call, frame: Frame): readonly MemberPath[] | undefined {
+export function looksOf(
+  { fn, args: [, right] }: Call,
+  frame: Frame,
+): readonly MemberPath[] | undefined {
   const value = fixedValueOf(right, frame);
   switch (fn.name) {
     case "->":
@@ -72,7 +75,7 @@ function looksOf({ fn, args: [, right] }: Call, frame: Frame): readonly MemberPa
   }
 }
 
-function fixedValueOf(expression: Expression | undefined, frame: Frame): Datum | undefined {
+export function fixedValueOf(expression: Expression | undefined, frame: Frame): Datum | undefined {
   if (expression?.kind === "parameter") return frame.run.parameters[expression.index - 1];
   return expression?.kind === "constant" ? expression.value : undefined;
 }

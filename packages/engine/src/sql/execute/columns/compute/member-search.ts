@@ -1,0 +1,126 @@
+import { ByteReader } from "#base/byte-reader.ts";
+import type { Call, Expression } from "#sql/bind/expression.ts";
+import { columnAt, type ColumnBlock } from "#sql/execute/columns/block.ts";
+import type { StoredValues } from "#sql/execute/columns/column.ts";
+import type { Selection } from "#sql/execute/columns/selection.ts";
+import { documentBytesMax, type MemberPath } from "#sql/execute/columns/stored-cache.ts";
+import type { Frame } from "#sql/execute/frame.ts";
+import { readStoredNumeric } from "#sql/types/builtin/numeric.ts";
+import { oids } from "#sql/types/builtin-types.ts";
+import { Jsonb, type JsonValue } from "#sql/types/datum.ts";
+import { jsonTags, seekMember, storedKey } from "#sql/types/json-bytes.ts";
+import { isJsonObject } from "#sql/types/json-text.ts";
+import { Numeric, parseNumeric } from "#sql/types/numeric.ts";
+import { isLargeDocument } from "#sql/types/stored-jsonb.ts";
+import { fixedValueOf, isOnDocument, looksOf, pathOf } from "./member-paths.ts";
+import { slotsOf } from "./row-by-row.ts";
+
+/** A search is prepared for each block, so its texts and documents have to be short. */
+const charactersMax = 1_024;
+const partsMax = 64;
+
+/** A condition is not true of a document that lacks the member, or has another string or number there. */
+interface WantedMember {
+  readonly path: MemberPath;
+  readonly string: string | undefined;
+  readonly number: Numeric | undefined;
+}
+
+/** Takes rows out of the selection for which a condition is not true, although not all of them. */
+type Sieve = (block: ColumnBlock, selection: Selection, frame: Frame) => void;
+
+/**
+ * For `j ->> 'id' = $1` and `j @> '{"id": 7}'`. Where each document has another value there, no cache of results helps,
+ * and to compare the stored bytes takes a fraction of the time of the calls.
+ */
+export function memberSieveOf(condition: Expression): Sieve | undefined {
+  if (condition.kind !== "call") return undefined;
+  const isContainment = isOnDocument(condition) && condition.fn.name === "@>";
+  if (!isContainment && !isTextEquality(condition)) return undefined;
+  const [slot] = slotsOf(condition);
+  if (slot === undefined) return undefined;
+  return (block, selection, frame) => {
+    const column = columnAt(block, slot);
+    if (column.kind !== "stored") return;
+    const members = isContainment ? containedIn(condition, frame) : comparedIn(condition, frame);
+    for (const member of members) keepCandidates(column, member, selection);
+  };
+}
+
+function isTextEquality({ syntax, fn, args }: Call): boolean {
+  const isOfTexts = fn.argTypes.every((typeOid) => typeOid === oids.text);
+  return syntax === "operator" && fn.name === "=" && isOfTexts && args.some(isMemberAsText);
+}
+
+function isMemberAsText(expression: Expression): expression is Call {
+  return isOnDocument(expression) && ["->>", "#>>"].includes(expression.fn.name);
+}
+
+function comparedIn({ args }: Call, frame: Frame): readonly WantedMember[] {
+  const member = args.find(isMemberAsText);
+  const other = args.find((arg) => arg !== member);
+  const text = fixedValueOf(other, frame);
+  const start = member?.args[0] && pathOf(member.args[0], frame);
+  const steps = member && looksOf(member, frame)?.[0];
+  if (typeof text !== "string" || start === undefined || steps === undefined) return [];
+  const isNumber = text.length <= charactersMax && /^-?\d+(\.\d+)?$/.test(text);
+  return wanted([...start, ...steps], text, isNumber ? parseNumeric(text) : undefined);
+}
+
+function containedIn({ args: [document, part] }: Call, frame: Frame): readonly WantedMember[] {
+  const start = document && pathOf(document, frame);
+  const value = fixedValueOf(part, frame);
+  const isShort = value instanceof Jsonb && !isLargeDocument(value, partsMax);
+  return start !== undefined && isShort ? scalarsOf(value.value, start) : [];
+}
+
+function scalarsOf(value: JsonValue, path: MemberPath): readonly WantedMember[] {
+  if (typeof value === "string") return wanted(path, value, undefined);
+  if (value instanceof Numeric) return wanted(path, undefined, value);
+  if (!isJsonObject(value)) return [];
+  return [...value].flatMap(([key, member]) => scalarsOf(member, [...path, key]));
+}
+
+function wanted(
+  keys: MemberPath,
+  text: string | undefined,
+  number: Numeric | undefined,
+): readonly WantedMember[] {
+  if ([...keys, text ?? ""].some(({ length }) => length > charactersMax)) return [];
+  return [{ path: keys.map(storedKey), string: text && storedKey(text), number }];
+}
+
+function keepCandidates(column: StoredValues, member: WantedMember, selection: Selection): void {
+  const { payloads, ends, nulls } = column;
+  const { rows, count } = selection;
+  let kept = 0;
+  for (let at = 0; at < count; at++) {
+    const row = rows[at] ?? 0;
+    if (nulls?.[row] === 1) continue;
+    const start = row === 0 ? 0 : (ends[row - 1] ?? 0);
+    const isLong = (ends[row] ?? 0) - start > documentBytesMax;
+    if (isLong || mayHave(new ByteReader(payloads, start), member)) rows[kept++] = row;
+  }
+  selection.count = kept;
+}
+
+/** Arrays are left to the operator: a step may be an index, and an array contains its items. So are numbers of another scale. */
+function mayHave(reader: ByteReader, { path, string, number }: WantedMember): boolean {
+  const { source } = reader;
+  for (const key of path) {
+    if (source[reader.offset] !== jsonTags.object) return true;
+    if (!seekMember(reader, key)) return false;
+  }
+  const tag = reader.u8();
+  if (tag === jsonTags.number) {
+    if (number === undefined) return false;
+    const { scale, coefficient } = readStoredNumeric(reader);
+    return scale !== number.scale || coefficient === number.coefficient;
+  }
+  if (tag !== jsonTags.string) return true;
+  if (string === undefined || reader.varint() !== string.length) return false;
+  const { offset } = reader;
+  let same = 0;
+  while (same < string.length && source[offset + same] === string.charCodeAt(same)) same++;
+  return same === string.length;
+}
