@@ -478,7 +478,8 @@ export class PlanCompiler implements ExpressionCompiler {
     const keyed = new ComputedColumns(input.columns.length, this.expression);
     const slotKeys = keys.map((key) => slotKey(key, keyed.slotOf(key.expression)));
     const limit = this.#optional(limitHint);
-    const [first] = keys;
+    // A presorted input is read only up to its first rows, so none must be held back.
+    const first = presortedCount === undefined ? keys[0] : undefined;
     const top = limit && first && belowProjection(input, first.expression);
     if (top !== undefined && first !== undefined && limit !== undefined) {
       this.#firstRows.set(top.source, {

@@ -10,7 +10,7 @@ import { inBatches, isAtHand, shortRun } from "./short-run.ts";
 import { longRowBytes } from "./ticks.ts";
 
 /** Beyond this many rows a limit is not worth keeping the heap small for. */
-const topRowsMax = 100_000;
+export const topRowsMax = 100_000;
 
 export interface Sorting {
   readonly keys: readonly SlotKey[];

@@ -204,6 +204,32 @@ describe.skipIf(oracleUrl === undefined)("blocks give what PostgreSQL gives", ()
     expect(await comparison.runAll(queries)).toEqual([]);
   });
 
+  test("for pages of an order, up to the last one", async () => {
+    const keys = [
+      "id",
+      "s",
+      "b",
+      "m",
+      "n",
+      "v",
+      "w",
+      "f",
+      "d",
+      "t",
+      "u",
+      "id / 700",
+      "-f",
+      "n * s",
+    ];
+    const queries = seeded(sampledCount(120), (random) => {
+      const order = `${random.pick(keys)} ${random.pick(["", "DESC"])} ${random.pick(["", "NULLS FIRST", "NULLS LAST"])}`;
+      const filter = random.pick(["true", "s <> 1", "i < 0"]);
+      const offset = random.pick([0, 1, 30, 200, 1_100, 2_060, 2_295]);
+      return `SELECT id, t FROM facts WHERE ${filter} ORDER BY ${order}, i, id LIMIT 9 OFFSET ${offset}`;
+    });
+    expect(await comparison.runAll(queries)).toEqual([]);
+  });
+
   test("where a row fails, or would if it were not passed over", async () => {
     const values = [
       "s * 4000::int2",

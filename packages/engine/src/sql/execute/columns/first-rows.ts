@@ -7,12 +7,14 @@ import { evaluateOne, type Compiled, type Operator } from "#sql/execute/operator
 import { inSteps } from "#sql/execute/pacer.ts";
 import { datumOrder, slotKey } from "#sql/execute/row-order.ts";
 import { shortRun } from "#sql/execute/short-run.ts";
+import { topRowsMax } from "#sql/execute/sort-operator.ts";
 import { rowTicks, ticksOf } from "#sql/execute/ticks.ts";
 import type { Datum } from "#sql/types/datum.ts";
 import { asBatches, columnAt, type Blocks } from "./block.ts";
 import { datumAt, fixedColumn, type Column } from "./column.ts";
-import { compareColumns, isOrderedAsNumbers } from "./compute/comparisons.ts";
+import { compareColumns } from "./compute/comparisons.ts";
 import { compileBlockMaker, type BlockMaker, type Compile } from "./compute/compile-columns.ts";
+import { LeadingBlocks } from "./leading-blocks.ts";
 import type { Selection } from "./selection.ts";
 
 /** What a sort under a limit keeps of some rows: so many, by an order that begins with this key over them. */
@@ -56,17 +58,26 @@ async function* narrowed(
   frame: Frame,
 ): Blocks {
   const wanted = Number((await evaluateOne(first.count, frame.row, frame)) ?? Infinity);
-  if (wanted < 1 || wanted > leadersMax) return yield* blocks;
-  const leaders = new Leaders(first.key, wanted);
-  for await (const { block, selection } of blocks) {
-    const keys = columnAt(await keysOf(block, selection, frame), 0);
-    leaders.dropByNumbers(keys, selection, block.rowCount);
-    await leaders.narrow(keys, selection, frame);
-    if (selection.count > 0) yield { block, selection };
+  if (wanted < 1 || wanted > topRowsMax) return yield* blocks;
+  const leading = new LeadingBlocks(first.key, wanted, frame.run.memory);
+  const leaders = wanted <= leadersMax ? new Leaders(first.key, wanted) : undefined;
+  try {
+    for await (const { block, selection } of blocks) {
+      const keys = columnAt(await keysOf(block, selection, frame), 0);
+      const released = leading.add({ block, selection }, keys);
+      yield* released ?? leading.flush();
+      if (released !== undefined) continue;
+      leaders?.dropByBytes(keys, selection, block.rowCount);
+      await leaders?.narrow(keys, selection, frame);
+      if (selection.count > 0) yield { block, selection };
+    }
+    yield* leading.flush();
+  } finally {
+    leading.close();
   }
 }
 
-/** The first values of a key so far. Rows that are equal to the last leader stay, since further keys may put them ahead. */
+/** The first values so far of a key that has no ranks. Rows that are equal to the last leader stay, since further keys may put them ahead. */
 class Leaders {
   readonly #key: SortKey;
   readonly #count: number;
@@ -81,14 +92,10 @@ class Leaders {
   }
 
   /** Spares `narrow` most of its work, where it can. */
-  dropByNumbers(keys: Column, selection: Selection, rowCount: number): void {
-    const { expression, descending } = this.#key;
+  dropByBytes(keys: Column, selection: Selection, rowCount: number): void {
+    const { descending } = this.#key;
     const last = this.#values[this.#count - 1];
-    const hasNumbers =
-      keys.kind === "decimals" ||
-      keys.kind === "stored" ||
-      (keys.kind === "numbers" && isOrderedAsNumbers(expression.result.type.oid));
-    if (last === undefined || !hasNumbers) return;
+    if (last === undefined || keys.kind !== "stored") return;
     const later = selection.copy();
     const block = { rowCount, columns: [keys, fixedColumn(last, rowCount)] };
     if (compareColumns(descending ? "<" : ">", block, later)) selection.remove(later);
