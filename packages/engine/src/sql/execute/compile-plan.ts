@@ -20,7 +20,7 @@ import { AggregateOperator } from "./aggregate/aggregate-operator.ts";
 import { liftSubqueries } from "./aggregate/lift-subqueries.ts";
 import { columnAggregate, onlyCounts } from "./columns/column-aggregate-operator.ts";
 import { ColumnScan } from "./columns/column-scan.ts";
-import { belowProjection, withFirstRows, type FirstRows } from "./columns/first-rows.ts";
+import { keysBelowProjection, withFirstRows, type FirstRows } from "./columns/first-rows.ts";
 import { compileExpression } from "./compile-expression.ts";
 import type { ExpressionCompiler } from "./compile-expression.ts";
 import { compileSubquery } from "./compile-subquery.ts";
@@ -479,17 +479,11 @@ export class PlanCompiler implements ExpressionCompiler {
     const slotKeys = keys.map((key) => slotKey(key, keyed.slotOf(key.expression)));
     const limit = this.#optional(limitHint);
     // A presorted input is read only up to its first rows, so none must be held back.
-    const first = presortedCount === undefined ? keys[0] : undefined;
-    const top = limit && first && belowProjection(input, first.expression);
-    if (top !== undefined && first !== undefined && limit !== undefined) {
-      this.#firstRows.set(top.source, {
-        key: { ...first, expression: top.expression },
-        count: limit,
-      });
-    }
+    const top = limit && presortedCount === undefined && keysBelowProjection(input, keys);
+    if (top) this.#firstRows.set(top.source, { keys: top.keys, count: limit });
     const rows = presortedCount === undefined ? this.drainedInput(input) : this.operator(input);
     // The same scan may stand elsewhere in the plan, too.
-    if (top !== undefined) this.#firstRows.delete(top.source);
+    if (top) this.#firstRows.delete(top.source);
     const width = keyed.width > input.columns.length ? input.columns.length : undefined;
     return new SortOperator(keyed.over(rows), { keys: slotKeys, presortedCount, limit, width });
   }

@@ -217,15 +217,20 @@ describe.skipIf(oracleUrl === undefined)("blocks give what PostgreSQL gives", ()
       "d",
       "t",
       "u",
+      "c",
+      "s > 0",
+      "upper(c)",
       "id / 700",
       "-f",
       "n * s",
     ];
     const queries = seeded(sampledCount(120), (random) => {
-      const order = `${random.pick(keys)} ${random.pick(["", "DESC"])} ${random.pick(["", "NULLS FIRST", "NULLS LAST"])}`;
+      const key = () =>
+        `${random.pick(keys)} ${random.pick(["", "DESC"])} ${random.pick(["", "NULLS FIRST", "NULLS LAST"])}`;
+      const order = Array.from({ length: 1 + random.integer(4) }, key).join();
       const filter = random.pick(["true", "s <> 1", "i < 0"]);
       const offset = random.pick([0, 1, 30, 200, 1_100, 2_060, 2_295]);
-      return `SELECT id, t FROM facts WHERE ${filter} ORDER BY ${order}, i, id LIMIT 9 OFFSET ${offset}`;
+      return `SELECT id, t FROM facts WHERE ${filter} ORDER BY ${order}, id LIMIT 9 OFFSET ${offset}`;
     });
     expect(await comparison.runAll(queries)).toEqual([]);
   });

@@ -34,7 +34,7 @@ function narrow(values: readonly number[], count: number, descending: boolean, b
   };
   const leading = new LeadingBlocks(keyOf(descending), count, memory);
   const places: number[] = [];
-  const take = (parts: readonly SelectedRows[] = []): void => {
+  const take = (parts: readonly SelectedRows[]): void => {
     for (const { block, selection } of parts) {
       for (const row of selection.rows.subarray(0, selection.count))
         places.push(Number(datumAt(columnAt(block, 1), row)));
@@ -47,7 +47,7 @@ function narrow(values: readonly number[], count: number, descending: boolean, b
     const columns = [numbers(some), numbers(some.map((_, at) => start + at))];
     const block = { rowCount: some.length, columns };
     selection.takeAll(some.length);
-    take(leading.add({ block, selection }, columnAt(block, 0)));
+    take(leading.add({ block, selection, keys: columnAt(block, 0) }));
   }
   take(leading.flush());
   return { places, peakBytes, leftBytes: memory.bytes };

@@ -11,7 +11,12 @@ const heldBytesMax = 16 * 2 ** 20;
 
 type Memory = Pick<MemoryAccount, "bytes" | "bytesMax" | "grow" | "shrink">;
 
-interface HeldBlock extends SelectedRows {
+export interface KeyedRows extends SelectedRows {
+  /** The first key of the order. */
+  readonly keys: Column;
+}
+
+interface HeldBlock extends KeyedRows {
   /** By place in the block. */
   readonly ranks: Float64Array;
   readonly bytes: number;
@@ -44,18 +49,19 @@ export class LeadingBlocks {
     this.#memory = memory;
   }
 
-  /** Gives the blocks that are held back no longer. Undefined, with nothing done, if these keys have no ranks. */
-  add({ block, selection }: SelectedRows, keys: Column): readonly SelectedRows[] | undefined {
+  /** Gives the blocks that are held back no longer. One whose keys have no ranks is passed on as it is. */
+  add(rows: KeyedRows): readonly KeyedRows[] {
+    const { block, selection, keys } = rows;
     const ranks = ranksOf(keys, selection, this.#key);
-    if (ranks === undefined) return undefined;
+    if (ranks === undefined) return [...this.flush(), rows];
     keepUpTo(this.#bound, ranks, selection);
     if (selection.count === 0) return [];
     this.#note(ranks, selection);
     const bytes = block.columns.reduce(
       (sum, column) => sum + bytesOf(column, selection, block.rowCount),
-      ranks.byteLength + selection.rows.byteLength,
+      2 * ranks.byteLength + selection.rows.byteLength,
     );
-    this.#held.push({ block, selection: selection.copy(), ranks, bytes, hasSurvived: false });
+    this.#held.push({ block, selection: selection.copy(), keys, ranks, bytes, hasSurvived: false });
     const memory = this.#memory;
     const spareBytes = Math.min(
       heldBytesMax - this.#heldBytes,
@@ -73,7 +79,7 @@ export class LeadingBlocks {
   }
 
   /** Gives all blocks that are held back. */
-  flush(): readonly SelectedRows[] {
+  flush(): readonly KeyedRows[] {
     // Where long rows fill the room again and again, each flush would sort nearly the same ranks.
     if (this.#lowestCount >= 1.125 * this.#count) this.#tighten();
     const held = this.#held;
