@@ -14,7 +14,7 @@ import { filterBlocks, projectBlocks } from "./columns/block-operators.ts";
 import {
   compileBlockMaker,
   compileColumnFilter,
-  fitsBlock,
+  listFitsBlock,
   type BlockMaker,
   type ColumnFilter,
   type Compile,
@@ -121,7 +121,7 @@ export class ProjectOperator implements Operator {
   constructor(input: Operator, list: readonly Expression[], compile: Compile) {
     const expressions = new RowMaker(list.map(compile));
     this.#overBlocks = once(() =>
-      !isHeavy(expressions) && list.every(fitsBlock) ? compileBlockMaker(list, compile) : undefined,
+      !isHeavy(expressions) && listFitsBlock(list) ? compileBlockMaker(list, compile) : undefined,
     );
     this.#input = input;
     this.#expressions = expressions;

@@ -7,8 +7,11 @@ import { ticksOfRow, ticksOfSize } from "./ticks.ts";
 /** The first slots of rows, by which they are told apart. Null is a value like any other here. */
 export class RowKey {
   readonly columns: readonly HashKey[];
+  readonly #hashedCount: number;
 
-  constructor(typeOids: readonly number[]) {
+  /** `decidingCount`: so many first columns decide the others, which need not be hashed. */
+  constructor(typeOids: readonly number[], decidingCount = typeOids.length) {
+    this.#hashedCount = decidingCount;
     this.columns = typeOids.map(hashKeyFor);
   }
 
@@ -16,7 +19,7 @@ export class RowKey {
   hashOf(row: Row): number {
     const { columns } = this;
     let hash = 0;
-    for (let slot = 0; slot < columns.length; slot++) {
+    for (let slot = 0; slot < this.#hashedCount; slot++) {
       const value = row[slot] ?? null;
       hash = mix(hash + (value === null ? nullHash : hashOfKey(columns[slot]?.(value) ?? 0)));
     }

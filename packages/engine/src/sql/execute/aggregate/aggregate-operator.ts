@@ -63,7 +63,10 @@ export class AggregateOperator implements Operator {
     this.#blockKeys = takesBlocks ? compileBlockMaker(groups, compile) : undefined;
     const decidingCount = plan.groupingSets === undefined ? plan.dependentFrom : undefined;
     const shared = {
-      key: new RowKey(groups.map(({ result }) => result.type.oid)),
+      key: new RowKey(
+        groups.map(({ result }) => result.type.oid),
+        decidingCount,
+      ),
       groupSlots: groups.map((group) => (group.kind === "column" ? group.slot : undefined)),
       aggregates: aggregates.map((call) => compileAggregate(call, compile)),
     };

@@ -235,6 +235,17 @@ describe.skipIf(oracleUrl === undefined)("blocks give what PostgreSQL gives", ()
     expect(await comparison.runAll(queries)).toEqual([]);
   });
 
+  test("for a sample by random(), which has the rows with the lowest numbers", async () => {
+    const query = "SELECT id, t, random() r FROM facts WHERE s <> 1 ORDER BY r";
+    const statements = [`shuffled AS ${query}`, `sample AS ${query} LIMIT 7`].flatMap((table) => [
+      "SELECT setseed(0.5)",
+      `CREATE TABLE ${table}`,
+    ]);
+    const check = `SELECT count(*), count(DISTINCT r) FROM sample
+      JOIN (SELECT * FROM shuffled ORDER BY r LIMIT 7) first USING (id, r)`;
+    expect(await comparison.runAll([...statements, check])).toEqual([]);
+  });
+
   test("where a row fails, or would if it were not passed over", async () => {
     const values = [
       "s * 4000::int2",

@@ -21,13 +21,13 @@ export interface FirstRows {
 const leadersMax = 2_048;
 const keysMax = 4;
 
-/** The first keys of a sort, over the rows below its input's projection, as far as they may be computed twice. */
+/** The first keys of a sort, as far as they may be computed twice. Where its input's projection may be, too, they are over the rows below that. */
 export function keysBelowProjection(
   input: QueryPlan,
   keys: readonly SortKey[],
 ): { readonly source: QueryPlan; readonly keys: FirstRows["keys"] } | undefined {
-  const project = input.kind === "project" ? input : undefined;
-  if (project?.expressions.every(isOfRowAlone) === false) return undefined;
+  const project =
+    input.kind === "project" && input.expressions.every(isOfRowAlone) ? input : undefined;
   const below: SortKey[] = [];
   for (const key of keys.slice(0, keysMax)) {
     if (!isOfRowAlone(key.expression)) break;

@@ -74,6 +74,13 @@ export function fitsBlock(expression: Expression): boolean {
   return (!isOfAnySize(inner) || inner.result.type.oid === oids.numeric) && isOfRowAlone(inner);
 }
 
+/** The same for a select list. One `random()` in it, as for a sample by ORDER BY, gives each row the number that it would get by itself. */
+export function listFitsBlock(list: readonly Expression[]): boolean {
+  const [other, ...more] = list.filter((one) => !fitsBlock(one));
+  const isRandom = other?.kind === "call" && other.fn.name === "random" && other.args.length === 0;
+  return other === undefined || (isRandom && more.length === 0);
+}
+
 export function isLong(expression: Expression): boolean {
   return isHeavy({ rowWork: rowWorkOf(expression) });
 }
