@@ -311,13 +311,31 @@ describe.skipIf(oracleUrl === undefined)("blocks give what PostgreSQL gives", ()
 
   test("for searches by the string or the number of a member", async () => {
     const members = ["->>'a'", "->>'é'", "->>'n'", "->'a'->>'b'", "#>>'{a,1,a}'", "#>>'{}'"];
-    const texts = ["a", "b", "ä", "", "1", "1.0", "01", "-1", "7", "[]", "true", "long".repeat(30)];
+    const texts = [
+      "a",
+      "b",
+      "ä",
+      "",
+      "1",
+      "1.0",
+      "01",
+      "-1",
+      "7",
+      "[]",
+      "[[1], 3]",
+      "true",
+      "long".repeat(30),
+    ];
     const parts = ["1", "1.00", '"a"', '""', '"ä"', '{"a": 1}', '{"a": {"é": 1.0}, "b": 2}'];
+    parts.push("[]", '["a"]', '[2, "ä"]', '["a", {"a": 1}]', "[[1]]", "[3.0]", "true", "null");
     const conditions = [
       ...members.flatMap((member) => texts.map((text) => `j${member} = '${text}'`)),
       ...parts.flatMap((part) => [
         `j @> '${part}'`,
+        `j = '${part}'`,
         `j->'a' @> '${part}'`,
+        `j->'a' = '${part}'`,
+        `'${part}' @> (j->'a')`,
         `j @> '{"a": ${part}}'`,
         `j @> '{"é": ${part}, "n": 2}'`,
       ]),
@@ -327,7 +345,7 @@ describe.skipIf(oracleUrl === undefined)("blocks give what PostgreSQL gives", ()
       "j->>'a' = NULL",
     ];
     const queries = [
-      `INSERT INTO documents (j) SELECT jsonb_build_object('a', m) FROM jsonb_array_elements('["", "ä", -1, true]') m`,
+      `INSERT INTO documents (j) SELECT jsonb_build_object('a', m) FROM jsonb_array_elements('["", "ä", -1, true, [1, "b", 2, "ä", 3], [[1], 3]]') m`,
       ...conditions.map((one) => `SELECT count(*), count(DISTINCT j) FROM documents WHERE ${one}`),
       "PREPARE search (text, text, jsonb) AS SELECT count(*) FROM documents WHERE j ->> $1 = $2 AND j @> $3",
       `EXECUTE search ('a', 'a', '{"n": 3}')`,

@@ -9,7 +9,7 @@ import { readStoredNumeric } from "#sql/types/builtin/numeric.ts";
 import { oids } from "#sql/types/builtin-types.ts";
 import { Jsonb, type JsonValue } from "#sql/types/datum.ts";
 import { jsonTags, seekMember, storedKey } from "#sql/types/json-bytes.ts";
-import { isJsonObject } from "#sql/types/json-text.ts";
+import { isJsonArray, isJsonObject } from "#sql/types/json-text.ts";
 import { Numeric, parseNumeric } from "#sql/types/numeric.ts";
 import { isLargeDocument } from "#sql/types/stored-jsonb.ts";
 import { fixedValueOf, isOnDocument, looksOf, pathOf } from "./member-paths.ts";
@@ -24,18 +24,21 @@ interface WantedMember {
   readonly path: MemberPath;
   readonly string: string | undefined;
   readonly number: Numeric | undefined;
+  /** What an array in its place has to have for that: an item that is the same, or a text that is. */
+  readonly inArray: "item" | "text";
 }
 
 /** Takes rows out of the selection for which a condition is not true, although not all of them. */
 type Sieve = (block: ColumnBlock, selection: Selection, frame: Frame) => void;
 
 /**
- * For `j ->> 'id' = $1` and `j @> '{"id": 7}'`. Where each document has another value there, no cache of results helps,
+ * For `j ->> 'id' = $1`, `j -> 'id' = $1` and `j @> '{"id": 7}'`. Where each document has another value there, no cache of results helps,
  * and to compare the stored bytes takes a fraction of the time of the calls.
  */
 export function memberSieveOf(condition: Expression): Sieve | undefined {
   if (condition.kind !== "call") return undefined;
-  const isContainment = isOnDocument(condition) && condition.fn.name === "@>";
+  // A document contains one that it is equal to.
+  const isContainment = isOnDocument(condition) && ["@>", "="].includes(condition.fn.name);
   if (!isContainment && !isTextEquality(condition)) return undefined;
   const [slot] = slotsOf(condition);
   if (slot === undefined) return undefined;
@@ -64,7 +67,8 @@ function comparedIn({ args }: Call, frame: Frame): readonly WantedMember[] {
   const steps = member && looksOf(member, frame)?.[0];
   if (typeof text !== "string" || start === undefined || steps === undefined) return [];
   const isNumber = text.length <= charactersMax && /^-?\d+(\.\d+)?$/.test(text);
-  return wanted([...start, ...steps], text, isNumber ? parseNumeric(text) : undefined);
+  const number = isNumber ? parseNumeric(text) : undefined;
+  return asStored({ path: [...start, ...steps], string: text, number, inArray: "text" });
 }
 
 function containedIn({ args: [document, part] }: Call, frame: Frame): readonly WantedMember[] {
@@ -75,19 +79,21 @@ function containedIn({ args: [document, part] }: Call, frame: Frame): readonly W
 }
 
 function scalarsOf(value: JsonValue, path: MemberPath): readonly WantedMember[] {
-  if (typeof value === "string") return wanted(path, value, undefined);
-  if (value instanceof Numeric) return wanted(path, undefined, value);
-  if (!isJsonObject(value)) return [];
-  return [...value].flatMap(([key, member]) => scalarsOf(member, [...path, key]));
+  if (isJsonObject(value)) {
+    return [...value].flatMap(([key, member]) => scalarsOf(member, [...path, key]));
+  }
+  return (isJsonArray(value) ? value : [value]).flatMap((item) => {
+    const string = typeof item === "string" ? item : undefined;
+    const number = item instanceof Numeric ? item : undefined;
+    return (string ?? number) === undefined
+      ? []
+      : asStored({ path, string, number, inArray: "item" });
+  });
 }
 
-function wanted(
-  keys: MemberPath,
-  text: string | undefined,
-  number: Numeric | undefined,
-): readonly WantedMember[] {
-  if ([...keys, text ?? ""].some(({ length }) => length > charactersMax)) return [];
-  return [{ path: keys.map(storedKey), string: text && storedKey(text), number }];
+function asStored({ path, string, number, inArray }: WantedMember): readonly WantedMember[] {
+  if ([...path, string ?? ""].some(({ length }) => length > charactersMax)) return [];
+  return [{ path: path.map(storedKey), string: string && storedKey(string), number, inArray }];
 }
 
 function keepCandidates(column: StoredValues, member: WantedMember, selection: Selection): void {
@@ -104,23 +110,33 @@ function keepCandidates(column: StoredValues, member: WantedMember, selection: S
   selection.count = kept;
 }
 
-/** Arrays are left to the operator: a step may be an index, and an array contains its items. So are numbers of another scale. */
-function mayHave(reader: ByteReader, { path, string, number }: WantedMember): boolean {
+function mayHave(reader: ByteReader, member: WantedMember): boolean {
   const { source } = reader;
-  for (const key of path) {
+  for (const key of member.path) {
+    // A step may be an index.
     if (source[reader.offset] !== jsonTags.object) return true;
     if (!seekMember(reader, key)) return false;
   }
+  if (source[reader.offset] !== jsonTags.array || member.inArray === "text")
+    return mayBe(reader, member);
+  reader.skip(1);
+  for (let left = reader.varint(); left > 0; left--) if (mayBe(reader, member)) return true;
+  return false;
+}
+
+/** Unless it may be the one, the reader is behind the value then. Numbers of another scale are left to the operator. */
+function mayBe(reader: ByteReader, { string, number }: WantedMember): boolean {
   const tag = reader.u8();
   if (tag === jsonTags.number) {
-    if (number === undefined) return false;
     const { scale, coefficient } = readStoredNumeric(reader);
-    return scale !== number.scale || coefficient === number.coefficient;
+    return number !== undefined && (scale !== number.scale || coefficient === number.coefficient);
   }
   if (tag !== jsonTags.string) return true;
-  if (string === undefined || reader.varint() !== string.length) return false;
-  const { offset } = reader;
+  const length = reader.varint();
+  const { source, offset } = reader;
+  reader.skip(length);
+  if (length !== string?.length) return false;
   let same = 0;
-  while (same < string.length && source[offset + same] === string.charCodeAt(same)) same++;
-  return same === string.length;
+  while (same < length && source[offset + same] === string.charCodeAt(same)) same++;
+  return same === length;
 }
