@@ -9,7 +9,6 @@ const queries = {
   "a sum of numeric(65, 30), by a column": "SELECT region, sum(amount) FROM payments GROUP BY 1",
   "a sum of numerics with several scales": "SELECT region, sum(fee) FROM payments GROUP BY 1",
   "a filter on a uuid": "SELECT count(*) FROM payments WHERE token = md5('7')::uuid",
-  "a search by a member of a jsonb": "SELECT id FROM payments WHERE details ->> 'order' = 'o7'",
   "ORDER BY an inet": `SELECT id FROM payments ORDER BY origin OFFSET ${payments - 1}`,
   "reals as texts": "SELECT max(score::text) FROM payments",
   "a sum of intervals over 500 rows each":
@@ -23,10 +22,9 @@ export async function seedPayments(target: Target): Promise<void> {
   await inSession(target, async (client) => {
     for (const text of [
       `CREATE TABLE payments (id int PRIMARY KEY, region int, amount numeric(65, 30), fee numeric, token uuid, origin inet,
-        score real, took interval, details jsonb)`,
+        score real, took interval)`,
       `INSERT INTO payments SELECT g, g % 50, g * 37 % 100000 / 100.0, trim_scale(g * 37 % 1000 / 100.0), md5(g::text)::uuid,
-         inet '10.0.0.0' + g * 7919 % 1000003, g / 7.0, g % 900 * interval '1 s',
-         jsonb_build_object('bank', g % 40, 'card', true, 'order', 'o' || g)
+         inet '10.0.0.0' + g * 7919 % 1000003, g / 7.0, g % 900 * interval '1 s'
        FROM generate_series(1, ${payments}) g`,
       "ANALYZE payments",
     ]) {

@@ -9,7 +9,13 @@ import {
   mapPlanExpressions,
   pushesLeftRow,
 } from "#sql/bind/plan-walk.ts";
-import type { JoinPlan, OutputColumn, QueryPlan, WindowPlan } from "#sql/bind/query-plan.ts";
+import type {
+  JoinPlan,
+  ModifyPlanNode,
+  OutputColumn,
+  QueryPlan,
+  WindowPlan,
+} from "#sql/bind/query-plan.ts";
 import { isVolatile } from "#sql/bind/volatility.ts";
 import { visitSlots } from "./expression-facts.ts";
 import { keepsLeftRows } from "./idle-joins.ts";
@@ -131,16 +137,29 @@ function prune(plan: QueryPlan, needed: ReadonlySet<number>): Pruned {
     case "recursive":
       return identity({ ...plan, start: keepAll(plan.start), step: keepAll(plan.step) });
     case "modify":
-      return identity({
-        ...plan,
-        modify: { ...plan.modify, source: keepAll(plan.modify.source) },
-      });
+      return identity(pruneModify(plan));
     case "virtualScan":
     case "longValues":
     case "functionScan":
     case "cteScan":
       return identity(plan);
   }
+}
+
+/** The target's row stays whole, and so in its slots. Of the columns of FROM or USING behind it, those that are read stay. */
+function pruneModify(plan: ModifyPlanNode): ModifyPlanNode {
+  const { modify } = plan;
+  const { length } = modify.table.columns;
+  if (modify.kind === "insert" || modify.source.columns.length === length) {
+    return { ...plan, modify: { ...modify, source: keepAll(modify.source) } };
+  }
+  const used = new Set(modify.table.columns.keys());
+  mapOwnExpressions(plan, (expression) => (addSlots(used, expression), expression));
+  const { plan: source, places } = prune(modify.source, used);
+  const moved = mapOwnExpressions(plan, (expression) => move(expression, places));
+  assert(moved.kind === "modify", "a walk keeps the kind of a node");
+  assert(length === 0 || places.get(length - 1) === length - 1, "the target's row has moved");
+  return { ...moved, modify: { ...moved.modify, source } };
 }
 
 /** A branch of UNION ALL with just these columns, in their order. */
