@@ -3,6 +3,7 @@ import { batchNames, batchRates } from "./batch-works.ts";
 import { copyMs, fillFacts, newTableName, scansMs, searchMs } from "./bulk-works.ts";
 import { crowdLines, measureCrowds } from "./crowd-works.ts";
 import { joinNames, joinsMs, seedStays } from "./join-works.ts";
+import { listNames, listsMs, seedMembers } from "./list-works.ts";
 import { timed } from "./observe.ts";
 import { pageNames, pagesMs, seedTasks } from "./page-works.ts";
 import {
@@ -236,6 +237,13 @@ export const works: readonly Work[] = [
     beside: "single",
     prepare: seedPayments,
     measure: typesMs,
+  },
+  {
+    name: "lists",
+    lines: listNames.map((name) => ({ name, unit: "ms" })),
+    beside: "single",
+    prepare: seedMembers,
+    measure: listsMs,
   },
   {
     name: "joins",

@@ -1,0 +1,42 @@
+import { inSession } from "./pgbench-workloads.ts";
+import { queriesMs } from "./query-works.ts";
+import type { Target } from "./targets.ts";
+
+const members = 100_000;
+
+/** What an application's lists and searches ask of wide rows, by columns that nobody has indexed. */
+const queries = {
+  "the newest 20 rows": "SELECT * FROM members ORDER BY joined DESC LIMIT 20",
+  "page 250 of that order": "SELECT * FROM members ORDER BY joined DESC LIMIT 20 OFFSET 4980",
+  "the newest 20 of those that come first by a flag":
+    "SELECT * FROM members ORDER BY is_active DESC, joined DESC LIMIT 20",
+  "page 250 by a text": "SELECT * FROM members ORDER BY email LIMIT 20 OFFSET 4980",
+  "five rows by random()": "SELECT * FROM members ORDER BY random() LIMIT 5",
+  "a row by a text in its jsonb": "SELECT * FROM members WHERE profile ->> 'login' = 'm777'",
+  "a row by an item in its jsonb": `SELECT * FROM members WHERE profile @> '{"cards": [777]}'`,
+  "a row by a cast of a member": "SELECT * FROM members WHERE (profile ->> 'number')::int = 777",
+  "a DELETE of duplicates, by a self-join":
+    "DELETE FROM members a USING members b WHERE a.email = b.email AND a.id > b.id",
+};
+
+/** In the order of the figures of `listsMs`. */
+export const listNames = Object.keys(queries);
+
+export async function seedMembers(target: Target): Promise<void> {
+  await inSession(target, async (client) => {
+    for (const text of [
+      "CREATE TABLE members (id int PRIMARY KEY, email text, is_active boolean, joined timestamptz, profile jsonb, about text)",
+      `INSERT INTO members SELECT g, left(md5(g::text), 12) || '@example.com', g % 9 > 0,
+         '2025-01-01'::timestamptz + g * interval '7 min',
+         jsonb_build_object('login', 'm' || g, 'number', g, 'cards', jsonb_build_array(2 * g, 2 * g + 1)), repeat(md5(g::text), 3)
+       FROM generate_series(1, ${members}) g`,
+      "ANALYZE members",
+    ]) {
+      await client.query(text);
+    }
+  });
+}
+
+export function listsMs(target: Target, seconds: number): Promise<number[]> {
+  return queriesMs(target, seconds, Object.values(queries));
+}
