@@ -18,6 +18,7 @@ import { provideOrder } from "./elide-sorts.ts";
 import { isByWholeKeys } from "./estimate-keys.ts";
 import type { RowEstimator } from "./estimate-rows.ts";
 import { findFirstRows, type FirstRows } from "./first-matches.ts";
+import { limitBeforeJoins } from "./limit-before-joins.ts";
 import { readGroupHeads, sortGroupHeads } from "./group-heads.ts";
 import { mergeProjects } from "./merge-projects.ts";
 import { isMinOrMax, readEnds } from "./min-max-by-index.ts";
@@ -200,6 +201,15 @@ class PathChooser {
   }
 
   #sort(plan: SortPlan, demand: Demand): QueryPlan {
+    const chosen = this.#sortOfAll(plan, demand);
+    const first = chosen.presortedCount === undefined ? this.#firstRows.get(plan) : undefined;
+    const few = first && this.#mayTry && limitBeforeJoins(plan.input, first, this.#estimator);
+    if (!few || provideOrder(chosen.input, plan.keys, true) !== undefined) return chosen;
+    return { ...plan, input: this.choose(few, { ...demand, share: undefined }) };
+  }
+
+  /** All rows of its input may come to it. */
+  #sortOfAll(plan: SortPlan, demand: Demand): SortPlan {
     const chosen = this.#cheapestSort(plan, demand);
     const keys = plan.keys.slice(0, chosen.presortedCount);
     const input = this.#wholeInstead(plan.input, demand, () =>

@@ -121,6 +121,10 @@ export function provideOrder(
       const left = isLeft ? provideOrder(plan.left, keys, isLimited) : undefined;
       return left === undefined ? undefined : { ...plan, left, keepsOrder: true };
     }
+    case "limit": {
+      const given = plan.input.kind === "sort" ? plan.input.keys : [];
+      return keys.every((key, at) => isSameKey(key, given[at])) ? plan : undefined;
+    }
     case "window": {
       const given = windowOrder(plan);
       return keys.every((key, at) => isSameKey(key, given[at])) ? plan : undefined;
@@ -141,7 +145,7 @@ function isSameKey(key: SortKey, other: SortKey | undefined): boolean {
 
 /** Keys over a projection's row as keys over its input; undefined if one of them is not to be computed twice. */
 export function keysBelow(
-  plan: ProjectPlan,
+  plan: Pick<ProjectPlan, "expressions">,
   keys: readonly SortKey[],
 ): readonly SortKey[] | undefined {
   const below: SortKey[] = [];

@@ -36,7 +36,7 @@ function fixedSlot(column: Expression, value: Expression, width: number): number
 }
 
 /** Whether no two rows have equal values, none of them null, in these slots. */
-function isUniqueIn(plan: QueryPlan, slots: ReadonlySet<number>): boolean {
+export function isUniqueIn(plan: QueryPlan, slots: ReadonlySet<number>): boolean {
   switch (plan.kind) {
     case "scan":
       return hasKeyIn(plan, slots);
