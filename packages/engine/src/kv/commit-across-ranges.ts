@@ -12,6 +12,7 @@ import {
   type Conflict,
   type TransactionNode,
 } from "./commit-plan.ts";
+import { endEarly } from "./end-early.ts";
 import { IntentWriter, type Blocked, type Laid } from "./intent-writer.ts";
 import { isMoved } from "./over-ranges.ts";
 import { refreshBasis } from "./refresh.ts";
@@ -70,6 +71,7 @@ export async function commitAcrossRanges(
       intents,
       laidAt: zeroTimestamp,
       transaction: () => transaction,
+      livesUntil: () => transaction.expiration,
       last: transaction,
     });
     const result = await attempt.run();
@@ -103,6 +105,7 @@ export async function commitWrittenAhead(
     // It may have begun long ago, so validate its reads up to the present time in any case.
     laidAt: laterTimestamp(ahead.latest, node.hlc.now()),
     transaction: () => ahead.anchor,
+    livesUntil: () => ahead.livesUntil,
     last: ahead.nextPart(),
     isLargeMigration: plan.writes.length > 0 && plan.writes.every(({ key }) => isSystemKey(key)),
   }).run();
@@ -120,6 +123,8 @@ interface Begun {
   readonly laidAt: Timestamp;
   /** With the present expiration. */
   readonly transaction: () => TransactionMeta;
+  /** The latest expiration that its anchor may have. */
+  readonly livesUntil: () => Timestamp;
   /** The transaction as the remaining intents will name it. */
   readonly last: TransactionMeta;
   /** As in CommittedTransaction. */
@@ -136,7 +141,7 @@ interface Begun {
  * - The commit timestamp is at or above that of every intent. So it is above everything that was read there,
  *   and above the snapshots of readers that ignored the intents.
  * - Only the record, at one key, commits the transaction. While the answer about it is missing, nothing is
- *   cleaned up: others ask the anchor, and so does the next attempt.
+ *   cleaned up: others ask the anchor, and so do the next attempt and `endEarly`.
  */
 class CommitAcrossRanges {
   readonly #node: TransactionNode;
@@ -161,15 +166,15 @@ class CommitAcrossRanges {
       // A retry at once would meet the same older transaction again.
       const { older } = this.#begun.intents;
       const { resolver } = this.#node;
-      const isAborted =
-        older && (await resolver.awaitDecision(older, yieldMsMax, this.#plan.signal));
-      this.hasYieldedInVain = isAborted === true && prepared.kind === "conflict";
+      const outcome = older && (await resolver.awaitDecision(older, yieldMsMax, this.#plan.signal));
+      this.hasYieldedInVain = outcome?.kind === "aborted" && prepared.kind === "conflict";
       return prepared;
     }
     for (let { timestamp } = prepared; ;) {
       const ended = await this.#end(timestamp).catch((error: unknown) => {
         const isDecided = isSqlError(error) && error.condition !== "statement_completion_unknown";
         if (isDecided) void this.#clearUp({ kind: "aborted" });
+        else if (isSqlError(error)) void this.#settleUnknown();
         throw error;
       });
       switch (ended.kind) {
@@ -264,6 +269,12 @@ class CommitAcrossRanges {
       assert(isAnswer, "an end was answered with %", answer.kind);
       return answer;
     }
+  }
+
+  async #settleUnknown(): Promise<void> {
+    const { transaction, livesUntil } = this.#begun;
+    const outcome = await endEarly(this.#node, transaction(), livesUntil);
+    if (outcome !== undefined) await this.#clearUp(outcome);
   }
 
   #clearUp(outcome: TransactionOutcome): Promise<void> | undefined {

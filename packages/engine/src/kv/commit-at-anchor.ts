@@ -172,8 +172,8 @@ class CommitAtAnchor {
     this.#abort();
     // A retry at once would meet the same older transaction again.
     const older = this.#older ?? this.#intents.older;
-    const isAborted = older && (await resolver.awaitDecision(older, yieldMsMax, signal));
-    this.hasYieldedInVain = isAborted === true && result?.kind === "conflict";
+    const outcome = older && (await resolver.awaitDecision(older, yieldMsMax, signal));
+    this.hasYieldedInVain = outcome?.kind === "aborted" && result?.kind === "conflict";
     if (result?.kind !== "keyExists") return result;
     // Report the existing key only if the snapshot is still valid.
     const options = { to: hlc.now(), holds: undefined, own: this.#transaction.id, label, signal };

@@ -136,6 +136,10 @@ export class IntentResolver {
     );
   }
 
+  get isClosed(): boolean {
+    return this.#isClosed;
+  }
+
   close(): void {
     this.#isClosed = true;
     this.#records.close();
@@ -222,20 +226,20 @@ export class IntentResolver {
     }
   }
 
-  /** Waits a limited time for the transaction to finish. True if it is known to be aborted then. */
+  /** Waits a limited time for the transaction to finish. Undefined unless its outcome is known then. */
   async awaitDecision(
     transaction: TransactionMeta,
     waitMs: number,
     signal: AbortSignal | undefined,
-  ): Promise<boolean> {
+  ): Promise<TransactionOutcome | undefined> {
     try {
       const options = { signal, searchMs: waitMs };
       const state = await this.#push(hex(transaction.id), transaction, { waitMs }, options);
-      return state.kind === "aborted";
+      return state.kind === "aborted" || state.kind === "committed" ? state : undefined;
     } catch (error) {
       signal?.throwIfAborted();
       if (!isSqlError(error)) throw error;
-      return false;
+      return undefined;
     }
   }
 

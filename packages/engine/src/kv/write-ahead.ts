@@ -69,6 +69,7 @@ export class WriteAhead {
   /** How long the anchor's requests took of late. */
   #tookMs = 0;
   #latest = zeroTimestamp;
+  #livesUntil = zeroTimestamp;
   #count = 0;
   #stopRenewing: Cancel | undefined;
   #expectsCongestion = false;
@@ -100,6 +101,11 @@ export class WriteAhead {
   get anchor(): TransactionMeta {
     assert(this.#anchor !== undefined, "nothing was written ahead");
     return this.#anchor;
+  }
+
+  /** Its anchor expires no later. A renewal may have been made although its answer was lost. */
+  get livesUntil(): Timestamp {
+    return laterTimestamp(this.anchor.expiration, this.#livesUntil);
   }
 
   /** The transaction with an expiration that no other part has. */
@@ -223,6 +229,7 @@ export class WriteAhead {
     const patienceMs = Math.min(patienceMsMax, Math.ceil(patienceFactor * this.#tookMs));
     const allowedMs = livesMs + this.#arrivesMs + Math.max(patienceMs, this.#queuesMs);
     const transaction = { ...anchor, expiration: addMs(hlc.now(), allowedMs) };
+    this.#livesUntil = laterTimestamp(this.#livesUntil, transaction.expiration);
     for (;;) {
       const answer = await router.execute(anchor.anchorKey, { kind: "renew", transaction });
       if (isMoved(answer)) continue;
