@@ -10,6 +10,10 @@ const queries = {
   "page 250 of that order": "SELECT * FROM members ORDER BY joined DESC LIMIT 20 OFFSET 4980",
   "the newest 20 of those that come first by a flag":
     "SELECT * FROM members ORDER BY is_active DESC, joined DESC LIMIT 20",
+  "the newest 20 with related rows as JSON": `SELECT * FROM members m
+    LEFT JOIN LATERAL (SELECT json_agg(v) FROM visits v WHERE member = m.id) v ON true ORDER BY joined DESC LIMIT 20`,
+  "the newest 20 with a count of those": `SELECT m.*, count(v.id) FROM members m
+    LEFT JOIN visits v ON member = m.id GROUP BY m.id ORDER BY joined DESC LIMIT 20`,
   "page 250 by a text": "SELECT * FROM members ORDER BY email LIMIT 20 OFFSET 4980",
   "five rows by random()": "SELECT * FROM members ORDER BY random() LIMIT 5",
   "a row by a text in its jsonb": "SELECT * FROM members WHERE profile ->> 'login' = 'm777'",
@@ -30,7 +34,10 @@ export async function seedMembers(target: Target): Promise<void> {
          '2025-01-01'::timestamptz + g * interval '7 min',
          jsonb_build_object('login', 'm' || g, 'number', g, 'cards', jsonb_build_array(2 * g, 2 * g + 1)), repeat(md5(g::text), 3)
        FROM generate_series(1, ${members}) g`,
-      "ANALYZE members",
+      "CREATE TABLE visits (id int PRIMARY KEY, member int)",
+      `INSERT INTO visits SELECT g, g / 2 FROM generate_series(1, ${2 * members}) g`,
+      "CREATE INDEX ON visits (member)",
+      "ANALYZE members, visits",
     ]) {
       await client.query(text);
     }
