@@ -8,12 +8,14 @@ import { conjunctsOf } from "./conjuncts.ts";
 import { readsOnly } from "./expression-facts.ts";
 
 /**
- * Whether a join gives each left row exactly once: it is a left join, by a key that is unique on the right. If nobody reads
- * a right column, it can go. Views and ORMs join such tables just in case.
+ * Whether a join gives each left row exactly once: it drops none, and goes by a key that is unique on the right, or has one row
+ * there at most. If nobody reads a right column, it can go. Views and ORMs join such tables just in case.
  */
-export function keepsLeftRows({ type, isLateral, left, right, condition }: JoinPlan): boolean {
-  if (type !== "left" || isLateral || condition === undefined) return false;
-  if (isVolatile(condition) || isVolatilePlan(right)) return false;
+export function keepsLeftRows(join: JoinPlan): boolean {
+  if (!dropsNoLeftRow(join)) return false;
+  const { isLateral, left, right, condition } = join;
+  if (givesOneRowAtMost(right)) return true;
+  if (isLateral || condition === undefined) return false;
   const width = left.columns.length;
   const fixed = conjunctsOf(condition).flatMap((one) => {
     if (one.kind !== "call" || one.syntax !== "operator" || one.fn.name !== "=") return [];
@@ -22,6 +24,24 @@ export function keepsLeftRows({ type, isLateral, left, right, condition }: JoinP
     return [fixedSlot(first, second, width), fixedSlot(second, first, width)];
   });
   return isUniqueIn(right, new Set(fixed.filter((slot) => slot !== undefined)));
+}
+
+/** Whether it gives each left row at least once, and nobody could tell if it were not run for some. */
+export function dropsNoLeftRow({ type, right, condition }: JoinPlan): boolean {
+  const isKept =
+    type === "left" || (type === "inner" && condition === undefined && givesOneRow(right));
+  return isKept && !isVolatilePlan(right) && (condition === undefined || !isVolatile(condition));
+}
+
+function givesOneRow(plan: QueryPlan): boolean {
+  if (plan.kind === "project") return givesOneRow(plan.input);
+  return plan.kind === "aggregate" && plan.groups.length === 0 && plan.groupingSets === undefined;
+}
+
+function givesOneRowAtMost(plan: QueryPlan): boolean {
+  if (plan.kind === "project" || plan.kind === "filter") return givesOneRowAtMost(plan.input);
+  if (plan.kind !== "limit") return givesOneRow(plan);
+  return plan.tieKeys === undefined && plan.limit?.kind === "constant" && plan.limit.value === 1n;
 }
 
 /** The right slot that `column = value` allows one value of, by the equality of the column's own type. */

@@ -8,13 +8,13 @@
 
 import type { Expression, SortKey } from "#sql/bind/expression.ts";
 import { sorted } from "#sql/bind/plan-steps.ts";
-import type { JoinPlan, QueryPlan } from "#sql/bind/query-plan.ts";
+import type { QueryPlan } from "#sql/bind/query-plan.ts";
 import { isVolatile, isVolatilePlan } from "#sql/bind/volatility.ts";
 import { keysBelow } from "./elide-sorts.ts";
 import type { RowEstimator } from "./estimate-rows.ts";
 import { hasSubquery, readsOnly } from "./expression-facts.ts";
 import type { FirstRows } from "./first-matches.ts";
-import { isUniqueIn } from "./idle-joins.ts";
+import { dropsNoLeftRow, isUniqueIn } from "./idle-joins.ts";
 import { limited } from "./limit-early.ts";
 import { isColumnNeverNull } from "./never-null.ts";
 
@@ -97,16 +97,6 @@ function through(
     default:
       return undefined;
   }
-}
-
-function dropsNoLeftRow({ type, right, condition }: JoinPlan): boolean {
-  if (isVolatilePlan(right) || (condition !== undefined && isVolatile(condition))) return false;
-  return type === "left" || (type === "inner" && condition === undefined && givesOneRow(right));
-}
-
-function givesOneRow(plan: QueryPlan): boolean {
-  if (plan.kind === "project") return givesOneRow(plan.input);
-  return plan.kind === "aggregate" && plan.groups.length === 0 && plan.groupingSets === undefined;
 }
 
 function columnSlots(expressions: readonly (Expression | undefined)[]): readonly number[] {

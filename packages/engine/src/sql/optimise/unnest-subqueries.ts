@@ -7,7 +7,8 @@ import { typeOfColumn, typeRef } from "#sql/bind/type-ref.ts";
 import { isVolatile, isVolatilePlan } from "#sql/bind/volatility.ts";
 import { getType, isTrueArrayType } from "#sql/types/type.ts";
 import { allOf, conjunctsOf } from "./conjuncts.ts";
-import { hasSubquery } from "./expression-facts.ts";
+import { hasSubquery, readsOnly } from "./expression-facts.ts";
+import { dropsNoLeftRow } from "./idle-joins.ts";
 import { isColumnNeverNull, isNeverNull } from "./never-null.ts";
 import { shiftOuter, shiftOuterPlan } from "./shift-outer.ts";
 
@@ -22,7 +23,7 @@ export function unnestSubqueries(plan: QueryPlan): QueryPlan {
   const rest: Expression[] = [];
   const given = conjunctsOf(mapped.condition);
   for (const condition of given) {
-    const join = asJoin(input, condition);
+    const join = beforeLateral(input, condition) ?? asJoin(input, condition);
     if (join === undefined) rest.push(asArrayTest(condition) ?? condition);
     else input = join;
   }
@@ -30,6 +31,16 @@ export function unnestSubqueries(plan: QueryPlan): QueryPlan {
     return mapped;
   const condition = allOf(rest);
   return condition === undefined ? input : { ...mapped, input, condition };
+}
+
+/** The plan with that join below its lateral ones, which then run only for the rows that pass. Undefined if it has none, or the condition needs them. */
+function beforeLateral(plan: QueryPlan, condition: Expression): JoinPlan | undefined {
+  if (plan.kind !== "join" || !hasSubquery(condition) || !dropsNoLeftRow(plan)) return undefined;
+  if (!readsOnly(condition, (slot) => slot < plan.left.columns.length)) return undefined;
+  const left =
+    beforeLateral(plan.left, condition) ??
+    (plan.isLateral ? asJoin(plan.left, condition) : undefined);
+  return left && { ...plan, left };
 }
 
 function asJoin(left: QueryPlan, condition: Expression): JoinPlan | undefined {

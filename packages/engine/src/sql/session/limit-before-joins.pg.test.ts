@@ -31,6 +31,18 @@ const joins = [
   "LEFT JOIN posts p ON p.author = a.id",
   "LEFT JOIN posts p ON p.likes = a.town",
   "JOIN posts p ON p.author = a.id",
+  "LEFT JOIN LATERAL (SELECT likes FROM posts WHERE author = a.id ORDER BY id LIMIT 2) p ON true",
+  "LEFT JOIN LATERAL (SELECT likes FROM posts WHERE author = a.id ORDER BY id > 0 FETCH FIRST ROW WITH TIES) p ON true",
+];
+
+const conditions = [
+  "true",
+  "true",
+  "a.id % 3 > 0",
+  "p.likes IS NULL",
+  "EXISTS (SELECT FROM posts WHERE author = a.id AND likes > 3)",
+  "a.id NOT IN (SELECT id FROM posts WHERE likes = 1) AND a.town IN (SELECT town FROM towns)",
+  "NOT EXISTS (SELECT FROM posts WHERE author = a.id AND likes > p.likes)",
 ];
 
 /** All that a query shows follows from its order, so ties do not matter. */
@@ -42,7 +54,7 @@ function queryOf(random: SimRandom): string {
       "LEFT JOIN towns t USING (town)",
       "JOIN towns t USING (town)",
     ]);
-    const where = random.pick(["true", "true", "a.id % 3 > 0", "p.likes IS NULL"]);
+    const where = random.pick(conditions);
     return `FROM authors a ${towns} ${random.pick(some)} WHERE ${where}`;
   };
   const key = random.pick(["a.born", "a.town", "a.nick", "a.town % 7"]);
@@ -51,6 +63,7 @@ function queryOf(random: SimRandom): string {
   const having = random.pick(["true", "true", "count(p.likes) > 1"]);
   return random.pick([
     `SELECT a.*, p.likes ${from(singleJoins)} ORDER BY ${order}, a.id ${page}`,
+    `SELECT count(*), sum(a.id) ${from(joins)}`,
     `SELECT a.* ${from(joins)} ORDER BY ${order}, a.id ${page}`,
     `SELECT a.*, sum(p.likes) ${from(joins)} GROUP BY a.id HAVING ${having} ORDER BY ${order}, a.id ${page}`,
     `SELECT a.id ${from(joins)} GROUP BY a.id, p.likes ORDER BY ${order}, a.id ${page}`,
@@ -72,7 +85,7 @@ describe.skipIf(oracleUrl === undefined)("limits before joins and groupings", ()
 
   test("give PostgreSQL's pages", async () => {
     const random = new SimRandom(1);
-    const queries = Array.from({ length: sampledCount(400) }, () => queryOf(random));
+    const queries = Array.from({ length: sampledCount(600) }, () => queryOf(random));
     expect(await comparison.runAll(queries)).toEqual([]);
   }, 60_000);
 
