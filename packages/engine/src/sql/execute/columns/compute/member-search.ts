@@ -18,6 +18,8 @@ import { slotsOf } from "./row-by-row.ts";
 /** A search is prepared for each block, so its texts and documents have to be short. */
 const charactersMax = 1_024;
 const partsMax = 64;
+/** Each takes a pass over the documents that are left, without a pause. */
+const membersMax = 4;
 
 /** A condition is not true of a document that lacks the member, or has another string or number there. */
 interface WantedMember {
@@ -46,7 +48,7 @@ export function memberSieveOf(condition: Expression): Sieve | undefined {
     const column = columnAt(block, slot);
     if (column.kind !== "stored") return;
     const members = isContainment ? containedIn(condition, frame) : comparedIn(condition, frame);
-    for (const member of members) keepCandidates(column, member, selection);
+    for (const member of members.slice(0, membersMax)) keepCandidates(column, member, selection);
   };
 }
 
