@@ -3,9 +3,11 @@ import { copyFileSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { expect, onTestFinished, test, vi } from "vitest";
+import { logLine } from "./log.ts";
 import { followTlsFiles } from "./tls-files.ts";
 
 vi.mock("server-only", () => ({}));
+vi.mock("./log.ts", () => ({ logLine: vi.fn() }));
 
 test.runIf(spawnSync("openssl", ["version"]).status === 0)(
   "(needs openssl) renewed files are taken once all of them are there",
@@ -36,6 +38,13 @@ test.runIf(spawnSync("openssl", ["version"]).status === 0)(
       step();
       expect(current()).toBe(first);
     }
+    // Each reason is told once.
+    expect(vi.mocked(logLine).mock.calls.flat()).toEqual([
+      expect.stringContaining("ENOENT"),
+      expect.stringContaining("PEM"),
+      `The former certificate of ${path("live.pem")} stays in use: the key belongs to another certificate`,
+      expect.stringContaining("ca.pem has no certificate"),
+    ]);
     copyFileSync(path("next.pem"), path("ca.pem"));
     expect(current().certificatePem).toBe(readFileSync(path("next.pem"), "utf8"));
   },
