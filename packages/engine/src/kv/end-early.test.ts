@@ -8,17 +8,27 @@ const names = ["b", "d", "n", "r"];
 /** What becomes of the request that would commit the transaction. Its answer never comes. */
 type Fate = "lost" | "done" | "late";
 
-/** Node 3 has written ahead in two ranges, and its commit has got 40003. Its last renewal lasts for long, because renewals were slow. */
-async function unknownCommit(fate: Fate) {
+/** A commit with too many writes for its anchor to decide it in one step. */
+const fillers = Array.from({ length: 3_000 }, (_, at) => `c${at}`);
+
+/**
+ * Node 3 has written in two ranges, and its commit has got 40003. Where it has written ahead, its last renewal lasts for long, because
+ * renewals were slow.
+ */
+async function unknownCommit(fate: Fate, way: "written ahead" | "plain") {
   const cluster = new SimCluster(71);
   const { time } = cluster;
   await cluster.bootstrap(3);
   await time.run(cluster.node(1).running.cluster.splits.splitAt(key("m")));
   const transaction = cluster.kv(3).begin();
   for (const name of names) transaction.insert(key(name), Buffer.from("loaded"));
-  await time.run(transaction.writeAhead({ start: key("a"), end: key("z") }));
-  for (const { disk } of cluster.upNodes) disk.syncMsMin = disk.syncMsMax = 2_500;
-  await time.runFor(30_000);
+  if (way === "plain") {
+    for (const name of fillers) transaction.put(key(name), Buffer.from(name));
+  } else {
+    await time.run(transaction.writeAhead({ start: key("a"), end: key("z") }));
+    for (const { disk } of cluster.upNodes) disk.syncMsMin = disk.syncMsMax = 2_500;
+    await time.runFor(30_000);
+  }
   const late: (() => unknown)[] = [];
   const anchor = { isReachable: true };
   for (const { disk, running } of cluster.upNodes) {
@@ -29,6 +39,8 @@ async function unknownCommit(fate: Fate) {
       if (request.kind === "renew" && !anchor.isReachable)
         throw new SqlError("cannot_connect_now", "the range is unavailable");
       if (request.kind !== "end") return execute(rangeId, request, call);
+      // A plain commit would have expired by itself before it has stopped asking.
+      if (way === "plain" && !anchor.isReachable) throw new SqlError("disk_full", "no room");
       anchor.isReachable = false;
       if (fate === "late") late.push(() => execute(rangeId, request));
       if (fate === "done") await execute(rangeId, request, call);
@@ -49,9 +61,9 @@ async function unknownCommit(fate: Fate) {
   return { cluster, time, late, values, intentCount };
 }
 
-describe("a commit that has got 40003", () => {
+describe.each(["written ahead", "plain"] as const)("a commit that has got 40003, %s", (way) => {
   test("holds writers up no longer than its anchor is out of reach", async () => {
-    const { cluster, time, values } = await unknownCommit("lost");
+    const { cluster, time, values } = await unknownCommit("lost", way);
     const startMs = time.nowMs;
     const writer = cluster.kv(1).begin();
     writer.put(key("r"), Buffer.from("later"));
@@ -61,13 +73,13 @@ describe("a commit that has got 40003", () => {
   });
 
   test("stays whole if it has taken place, and is cleaned up", async () => {
-    const { time, values, intentCount } = await unknownCommit("done");
+    const { time, values, intentCount } = await unknownCommit("done", way);
     expect(await time.runUntil(() => intentCount() === 0, 2_000)).toBe(true);
     expect(await values()).toEqual(names.map(() => "loaded"));
   });
 
   test("is not made by a request that comes after its end", async () => {
-    const { time, late, values, intentCount } = await unknownCommit("late");
+    const { time, late, values, intentCount } = await unknownCommit("late", way);
     expect(await time.runUntil(() => intentCount() === 0, 2_000)).toBe(true);
     const answers = await time.run(Promise.all(late.map((send) => send())));
     expect(answers).toContainEqual({ kind: "expired" });

@@ -283,8 +283,8 @@ export interface PrewriteRequest {
 export type PrewriteWrites = readonly CommitWrite[] | EncodedWrites;
 
 /**
- * Extends the expiration of a bulk insert to the one in `transaction`. Answers `prewritten` when that is
- * replicated, `finished` if the transaction is over.
+ * Sets the anchor's expiration to the one in `transaction`: a later one for a bulk insert, or one that has passed to end a transaction
+ * early. Answers `prewritten` when that is replicated, `finished` if the transaction is over.
  */
 export interface RenewRequest {
   readonly kind: "renew";

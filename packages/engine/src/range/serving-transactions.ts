@@ -44,7 +44,8 @@ const shortAnchorBytesMax = 4_096;
  *
  * While the cluster is busy, renewals take long and ask for a late expiration. If the coordinator dies then,
  * others need not wait for that: the anchor is laid anew with an expiration that has passed. The coordinator may
- * be alive after all and know only the later one. So `end` commits only what still has its anchor.
+ * be alive after all and know only the later one. So `end` commits only what still has its anchor. A coordinator that
+ * has given up on its `end` asks for such an expiration itself (kv/end-early.ts).
  *
  * Late requests cannot revive a finished transaction. A prewrite is refused if the transaction is known to be
  * finished. If an intent is laid nevertheless, it is above the commit timestamp, so the next request that

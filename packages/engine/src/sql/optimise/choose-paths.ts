@@ -203,9 +203,10 @@ class PathChooser {
   #sort(plan: SortPlan, demand: Demand): QueryPlan {
     const chosen = this.#sortOfAll(plan, demand);
     const first = chosen.presortedCount === undefined ? this.#firstRows.get(plan) : undefined;
-    const few = first && this.#mayTry && limitBeforeJoins(plan.input, first, this.#estimator);
-    if (!few || provideOrder(chosen.input, plan.keys, true) !== undefined) return chosen;
-    return { ...plan, input: this.choose(few, { ...demand, share: undefined }) };
+    if (first === undefined || !this.#mayTry) return chosen;
+    if (provideOrder(chosen.input, plan.keys, true) !== undefined) return chosen;
+    const few = limitBeforeJoins(plan.input, first, this.#estimator);
+    return few ? { ...plan, input: this.choose(few, { ...demand, share: undefined }) } : chosen;
   }
 
   /** All rows of its input may come to it. */

@@ -89,6 +89,12 @@ describe.skipIf(oracleUrl === undefined)("limits before joins and groupings", ()
     expect(await comparison.runAll(queries)).toEqual([]);
   }, 60_000);
 
+  test("leave the nulls of a unique column together in their group", async () => {
+    const query = `SELECT nick, count(*) FROM authors a LEFT JOIN posts p ON p.author = a.id
+      GROUP BY nick ORDER BY nick NULLS FIRST LIMIT 3`;
+    expect(await comparison.runAll([query])).toEqual([]);
+  });
+
   test("keep the order of a subquery's page, or give it another", async () => {
     const page = "(SELECT * FROM authors ORDER BY town, id LIMIT 20) a";
     const queries = ["town, a.id", "town DESC, a.id", "a.id", "town, a.id DESC"].flatMap((order) =>

@@ -26,7 +26,7 @@ interface WantedMember {
   readonly path: MemberPath;
   readonly string: string | undefined;
   readonly number: Numeric | undefined;
-  /** What an array in its place has to have for that: an item that is the same, or a text that is. */
+  /** Where the document has an array there: whether one of its items has to match, or its whole text. */
   readonly inArray: "item" | "text";
 }
 
