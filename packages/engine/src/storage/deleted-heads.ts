@@ -47,22 +47,28 @@ export class DeletedHeads {
     this.#changes = changes;
   }
 
-  /** Leaves out the head that is known, and notes what it passes behind that. */
-  scan(request: ScanRequest): ScanResult {
+  /** Leaves out the head that is known, and notes what it passes behind that. `intents`, in a forward scan: as `collectOverRuns` takes them. */
+  scan(request: ScanRequest, intents?: readonly WriteRun[]): ScanResult {
     const { span, timestamp, reverse = false } = request;
     const heads = reverse ? this.#backwards : this.#forwards;
     const [origin, far] = reverse ? [span.end, span.start] : [span.start, span.end];
     const { head, mark } = (origin && heads.follow(origin, timestamp)) ?? {};
-    if (mark !== undefined && far !== undefined && heads.reaches(mark.bound, keyString(far))) {
+    // A head says nothing of intents, and they may hide its end. So from the first one on, it is neither used nor extended.
+    const firstIntent = intents?.[0]?.first;
+    const upToIntents = (name: string): string =>
+      firstIntent !== undefined && firstIntent < name ? firstIntent : name;
+    const known = mark && upToIntents(mark.bound);
+    if (known !== undefined && far !== undefined && heads.reaches(known, keyString(far))) {
       return { rows: [], rest: undefined, uncertain: undefined };
     }
-    const left = mark === undefined ? span : beyond(keyOf(mark.bound), span, reverse);
+    const left = known === undefined ? span : beyond(keyOf(known), span, reverse);
     const collector = new RowCollector(request);
-    const part = mark === undefined ? request : { ...request, span: left };
-    const result = collector.finish(collectRows(this.#reader, part, collector));
+    const part = known === undefined ? request : { ...request, span: left };
+    const result = collector.finish(collectRows(this.#reader, part, collector, intents));
     if (collector.headCount < passedMin || result.uncertain !== undefined) return result;
-    const bound = boundOfHead(result, reverse) ?? far;
-    if (origin === undefined || bound === undefined) return result;
+    const reached = boundOfHead(result, reverse) ?? far;
+    if (origin === undefined || reached === undefined) return result;
+    const bound = keyOf(upToIntents(keyString(reached)));
     const newer = this.#changes.findNewerLately(beyond(bound, left, !reverse), timestamp);
     if (newer !== undefined && newer.change === undefined) {
       heads.extend(head?.origin ?? keyString(origin), head, { bound: keyString(bound), timestamp });

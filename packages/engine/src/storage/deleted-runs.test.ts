@@ -11,7 +11,7 @@ import { collectGarbage } from "./garbage.ts";
 import { MemoryStore, MemoryTables } from "./memory-store.ts";
 import type { OrderedRange, TableName } from "./ordered-store.ts";
 import { Store } from "./store.ts";
-import { decodeRunBatch, encodeWriteBatch } from "./write-batch.ts";
+import { copyAsRun, decodeRunBatch, encodeWriteBatch } from "./write-batch.ts";
 
 const at = (wallMs: number): Timestamp => ({ wallMs, logical: 0 });
 const keyOf = (number: number) => Buffer.from(String(number).padStart(4, "0"));
@@ -184,4 +184,27 @@ test("the last row below those that are deleted and not flushed yet is found at 
   ]);
   write(at(3), [450], "again");
   expect([last(2).row, last(3).row]).toEqual([299, 450]);
+});
+
+test("jobs that are done are passed once while later ones are still intents, which no other scan takes for versions", async () => {
+  const { clock, backend, store, write } = await openWorld(4);
+  const jobs = Array.from({ length: 1_000 }, (_, number) => number);
+  write(at(1), jobs, "job");
+  await clock.run(store.flush());
+  for (const job of jobs.slice(0, 300)) write(at(2), [job], undefined);
+  const next = (numbers: readonly number[], value?: Buffer) => {
+    backend.visits = 0;
+    const span = { start: keyOf(0), end: keyOf(2_000) };
+    const run = copyAsRun(numbers.map((number) => ({ key: keyOf(number), value })));
+    const intents = run !== undefined && numbers.length > 0 ? [run] : undefined;
+    const [row] = store.scan({ span, timestamp: at(3), rowsMax: 500 }, intents).rows;
+    return { job: row && numberOf(row.key), visits: backend.visits };
+  };
+  const loaded = Buffer.from("loaded");
+  expect([next([1_500], loaded), next([1_500], loaded)]).toEqual([
+    { job: 300, visits: 800 },
+    { job: 300, visits: 500 },
+  ]);
+  expect([next([100], loaded).job, next([]).job]).toEqual([100, 300]);
+  expect([next(jobs.slice(300, 600)).job, next([]).job]).toEqual([600, 300]);
 });

@@ -4,7 +4,7 @@ import type { BulkCollector } from "./block-collector.ts";
 import type { OverlayLayer } from "./overlay.ts";
 import type { NamedSpan } from "./pack-edits.ts";
 import type { PackReader } from "./pack.ts";
-import { RowCollector, scanKeysMax } from "./row-collector.ts";
+import { scanKeysMax, type RowCollector } from "./row-collector.ts";
 import type { ScanRequest, ScanResult, ScanSnapshot, StoreReader } from "./store-reader.ts";
 import { isNewestIntact } from "./version-codec.ts";
 import { copyAsRun, type KeyWrite } from "./write-batch.ts";
@@ -69,25 +69,16 @@ function liesBefore(runs: readonly WriteRun[], others: readonly WriteRun[]): boo
   return last === undefined || first === undefined || last < first;
 }
 
-/** As `collectOverRuns`, for rows. */
-export function scanOverRuns(
-  reader: StoreReader,
-  request: ScanRequest,
-  intents: readonly WriteRun[],
-): ScanResult {
-  const collector = new RowCollector(request);
-  return collector.finish(
-    collectOverRuns(reader, request, { intents, rowsMax: rowsOf(request) }, collector),
-  );
-}
-
-/** The same without intents, for any scan. Most meet no runs, and a few rows are found as quickly one by one. */
+/** As `collectOverRuns`, for rows. Without intents it may be any scan: most meet no runs, and a few rows are found as quickly one by one. */
 export function collectRows(
   reader: StoreReader,
   request: ScanRequest,
   collector: RowCollector,
+  intents: readonly WriteRun[] | undefined,
 ): Uint8Array | undefined {
   const rowsMax = rowsOf(request);
+  if (intents !== undefined)
+    return collectOverRuns(reader, request, { intents, rowsMax }, collector);
   if (
     rowsMax >= manyRowsMin &&
     request.reverse !== true &&

@@ -35,7 +35,6 @@ import { isDiskFull, repeatUntilItFits } from "./room.ts";
 import type { RunOutline } from "./run-outlines.ts";
 import { byIndex } from "./scattered-writes.ts";
 import { finishInstallations } from "./snapshot-installation.ts";
-import { scanOverRuns } from "./runs-over.ts";
 import {
   StoreReader,
   type KeyReads,
@@ -452,8 +451,7 @@ export class Store {
 
   /** `intents`, in a forward scan: as `collectOverRuns` takes them. */
   scan(request: ScanRequest, intents?: readonly WriteRun[]): ScanResult {
-    if (intents !== undefined) return scanOverRuns(this.#reader, request, intents);
-    return this.#heads.scan(request);
+    return this.#heads.scan(request, intents);
   }
 
   /** Makes everything applied so far durable. Concurrent calls share one flush. */
