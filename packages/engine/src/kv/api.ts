@@ -442,7 +442,7 @@ export interface KvTransaction {
   isContended(key: Uint8Array): boolean;
   /**
    * The places of keys that a lock with these options would skip, among up to 1,000. It may leave out any of them, as it does all
-   * before cluster version 17. Where it can, it locks the first `count` of the others; call `lock` for those all the same.
+   * before cluster version 17. Where it can, it locks the first `count` of the others; call `lock` for those all the same, which mostly takes no request.
    */
   findHeld(keys: readonly Uint8Array[], options: LookOptions): Promise<ReadonlySet<number>>;
 

@@ -1,4 +1,4 @@
-import { describe, expect, test } from "vitest";
+import { describe, expect, test, vi } from "vitest";
 import { SimCluster } from "#testing/sim-cluster.ts";
 import type { Isolation } from "./api.ts";
 import type { LockOptions } from "./lock-options.ts";
@@ -34,7 +34,9 @@ async function open(isolation: Isolation) {
     const request = { kind: "unlock", transactionId, spans, savepoints: 0 } as const;
     await cluster.node(1).running.stores.execute(1, request);
   };
-  return { time, transaction, write, lock, lockAgain, loseLocks };
+  const requests = vi.spyOn(cluster.node(1).running.stores, "execute");
+  const lockCount = () => requests.mock.calls.filter(([, { kind }]) => kind === "lock").length;
+  return { time, transaction, write, lock, lockAgain, loseLocks, lockCount };
 }
 
 describe.for<Isolation>(["serializable", "repeatableRead", "readCommitted"])(
@@ -67,6 +69,35 @@ describe.for<Isolation>(["serializable", "repeatableRead", "readCommitted"])(
       transaction.rollbackTo(savepoint);
       expect(lockAgain("a")).toBeUndefined();
     });
+
+    test.for(["a lock", "a look"])(
+      "from %s of keys that were read is not asked for again, and loses no update if it is lost",
+      async (how) => {
+        const { time, transaction, write, loseLocks, lockCount } = await open(isolation);
+        const keys = [key("a"), key("b")];
+        const known = { ...forUpdate, isWithoutValues: true };
+        await time.run(transaction.getMany(keys));
+        if (how === "a look") {
+          await time.run(
+            transaction.findHeld(keys, { ...forUpdate, skipsChanged: true, count: 2 }),
+          );
+        }
+        await time.run(transaction.lock(keys, { ...known, mustLast: how === "a lock" }));
+        // There a look passes no changed key, so it does not tell that there is none.
+        const isAskedAgain = how === "a look" && isolation === "repeatableRead";
+        expect(lockCount()).toBe(isAskedAgain ? 2 : 1);
+        await loseLocks();
+        await write("b", "9");
+        await time.runFor(5);
+        if (isAskedAgain) return;
+        transaction.beginStatement();
+        await time.run(transaction.getMany(keys));
+        await time.run(transaction.lock(keys, known));
+        expect(lockCount()).toBe(1);
+        transaction.put(key("b"), Buffer.from("2"));
+        await expect(time.run(transaction.commit())).rejects.toMatchObject({ code: "40001" });
+      },
+    );
 
     test.for([
       { what: "an update", value: "9", options: {}, written: "a" },

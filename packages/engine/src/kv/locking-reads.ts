@@ -5,6 +5,7 @@ import { isTableLock } from "#range/lock-owner.ts";
 import type { Isolation } from "./api.ts";
 import type { CommitDependencies } from "./commit-dependencies.ts";
 import type { TransactionNode } from "./commit-plan.ts";
+import type { Grant } from "./granted-locks.ts";
 import type { LockedKeys, LockOptions, LookOptions } from "./lock-options.ts";
 import { areInKeyOrder, lockAllAtOnce, lockOrGiveWay, lockWithMark } from "./ordered-locks.ts";
 import { byTime, lockSideBySide, runsWorthLocking, type LockedRun } from "./side-by-side-locks.ts";
@@ -51,6 +52,8 @@ export class LockingReads {
   lock(keys: readonly Uint8Array[], options: LockOptions): Promise<LockedKeys> {
     if (options.isPassing === true) return this.#lockInPassing(keys, options);
     const { locks } = this.#parts;
+    const held = this.#lockKnownAgain(keys, options);
+    if (held !== undefined) return Promise.resolve(held);
     if (options.wantsMark === true) return lockWithMark(locks, () => this.#lock(keys, options));
     if (options.givesBack !== undefined)
       return lockOrGiveWay(locks, keys, options.givesBack, options, (each) =>
@@ -211,7 +214,7 @@ export class LockingReads {
   #lockAgain(key: Uint8Array, options: Omit<LockOptions, "timeoutMs">): LockedKeys | undefined {
     const { isolation, node, locks, snapshot, buffer } = this.#parts;
     const grant = locks.findGrant(key, options);
-    if (grant === undefined) return undefined;
+    if (grant?.values === undefined) return undefined;
     const keys = [key];
     const onlyExistence = options.onlyExistence === true;
     const own = buffer.find(key);
@@ -233,6 +236,38 @@ export class LockingReads {
     }
     const values = own === undefined ? grant.values : [own.value];
     return { values, skipped: noPlaces, isStale: false };
+  }
+
+  /**
+   * The same for any keys that the caller has read at the snapshot, so it needs no values. If one of those locks has been lost, and
+   * its key changed, the commit fails: it checks each key from its first grant on, or from the snapshot.
+   */
+  #lockKnownAgain(keys: readonly Uint8Array[], options: LockOptions): LockedKeys | undefined {
+    const { isolation, node, locks, snapshot, dependencies } = this.#parts;
+    const isPlain = options.wantsMark !== true && options.givesBack === undefined;
+    if (options.isWithoutValues !== true || options.onlyExistence === true || !isPlain)
+      return undefined;
+    if (snapshot.timestamp === undefined || !dependencies.isSettled) return undefined;
+    const grants: Grant[] = [];
+    for (const key of keys) {
+      const grant = locks.findGrant(key, options);
+      if (grant === undefined) return undefined;
+      const timestamp = isolation === "readCommitted" ? node.hlc.now() : grant.timestamp;
+      const seen = { timestamp, writtenAt: grant.writtenAt, isCertain: false };
+      if (!snapshot.seeNow(grant.location, seen)) return undefined;
+      grants.push(grant);
+    }
+    for (let [from, to] = [0, 1]; from < keys.length; to++) {
+      const grant = grants[from];
+      if (grant === undefined || grants[to] === grant) continue;
+      const same = keys.slice(from, to);
+      locks.relyOn(same, options, grant.location, grant.timestamp);
+      if (isolation === "serializable") locks.countUnexpected(same.length);
+      else locks.expect(same, options.strength, grant.timestamp);
+      from = to;
+    }
+    snapshot.trackKeys(keys);
+    return { values: keys.map(() => undefined), skipped: noPlaces, isStale: false };
   }
 
   /** The values of a part as the transaction sees them from now on. */

@@ -203,10 +203,9 @@ export class TransactionLocks {
         if (isMoved(answer)) continue;
         switch (answer.kind) {
           case "locked":
-            if (!router.isHere(location)) {
-              this.#granted ??= new GrantedLocks(this.#node.runtime.clock);
-              this.#granted.add(location, request, answer);
-            }
+            // Only a lock that the client has asked for is likely to be wanted again. Without `wait`, a changed table does not show.
+            if (knownAt === undefined || (options.mustLast === true && conflict === "wait"))
+              this.#grantsOf(location)?.add(location, request, answer);
             // A range on this node answers in the same turn, and a shortened answer has a megabyte.
             if (answer.values.length < wanted.length) await this.#node.runtime.clock.yield();
             return partOf(location, all, wanted, answer);
@@ -239,8 +238,18 @@ export class TransactionLocks {
       savepoints: this.#savepoints,
       signal: this.#options.signal,
       locking: ({ location, items }) => this.#note(location, items),
+      granted: ({ location, items }, answer) =>
+        this.#grantsOf(location)?.addPicked(location, items, wanted.strength, answer),
       ...wanted,
     });
+  }
+
+  /** Undefined for a range on this node, which is as quickly asked again. */
+  #grantsOf(location: RangeLocation): GrantedLocks | undefined {
+    const { router, runtime } = this.#node;
+    return router.isHere(location)
+      ? undefined
+      : (this.#granted ??= new GrantedLocks(runtime.clock));
   }
 
   /** See `KvTransaction.letWritersFinish`. */

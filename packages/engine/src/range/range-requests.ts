@@ -440,7 +440,10 @@ export interface LockRequest {
 export interface LockPick {
   /** The look ends when it has locked so many. With 0 it locks none, and goes through all keys. */
   readonly count: number;
-  /** Keys that were written after this time, or are being written, are skipped too. */
+  /**
+   * Keys that were written after this time, or are being written, are skipped too. The answer has this time as `writtenAt` if a request
+   * with `wait` would find nothing in the way of the locked keys, nor anything newer. Otherwise it has zero, as always from earlier releases.
+   */
   readonly unchangedSince: Timestamp | undefined;
 }
 

@@ -7,7 +7,12 @@ import { clip } from "#base/spans.ts";
 import { onAbandoned, type Cancellation } from "#runtime/calls.ts";
 import type { Version } from "#storage/store-reader.ts";
 import { lockPlaceMs, type LockRequest, type UnlockRequest } from "./range-requests.ts";
-import type { IntentsResponse, RangeRefusal, RangeResponse } from "./range-responses.ts";
+import type {
+  IntentsResponse,
+  LockedResponse,
+  RangeRefusal,
+  RangeResponse,
+} from "./range-responses.ts";
 import { answerBytesMax } from "./evaluate.ts";
 import { clockOffsetMsMax } from "./hlc-clock.ts";
 import { intentsInSpans, intentsOnKeys } from "./intent-checks.ts";
@@ -133,7 +138,7 @@ export class ServingLocks {
     return this.#withoutValues(isHeld ? [] : [0], !isOpen);
   }
 
-  #withoutValues(skipped: readonly number[], isCertain: boolean): RangeResponse {
+  #withoutValues(skipped: readonly number[], isCertain: boolean): LockedResponse {
     const timestamp = this.#range.node.hlc.now();
     return { kind: "locked", values: [], timestamp, isCertain, writtenAt: zeroTimestamp, skipped };
   }
@@ -147,12 +152,19 @@ export class ServingLocks {
         ? !this.#acquire(place)
         : locks.blockersOf(place).some((each) => !this.#isOrphaned(each));
     const skipped: number[] = [];
+    const free: Uint8Array[] = [];
     for (const [at, key] of keys.entries()) {
       const isChanged = unchangedSince !== undefined && this.#isChanged(key, unchangedSince);
       if (isChanged || isHeld({ key, owner, strength, savepoints })) skipped.push(at);
-      else if (at + 1 - skipped.length === count) break;
+      else if (free.push(key) === count) break;
     }
-    return this.#withoutValues(skipped, false);
+    const answer = this.#withoutValues(skipped, false);
+    if (count === 0 || unchangedSince === undefined) return answer;
+    const picked = { ...request, keys: free, conflict: "wait" } as const;
+    const isGranted =
+      (this.#tableKey(picked) ?? this.#intentsOn(picked, noPlaces)) === undefined &&
+      !isBefore(unchangedSince, this.#tableChangedAt(picked, answer.timestamp));
+    return isGranted ? { ...answer, writtenAt: unchangedSince } : answer;
   }
 
   /** Whether the key has a version after the timestamp, or is likely to get one. */

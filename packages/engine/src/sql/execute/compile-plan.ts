@@ -55,6 +55,7 @@ import { rowWorkOf } from "./row-work.ts";
 import { ScanOperator } from "./scan-operator.ts";
 import type { ScanLock } from "./row-fetcher.ts";
 import { DistinctOnOperator, DistinctOperator, SetOperator } from "./set-operators.ts";
+import { SkippedAhead } from "./skipped-ahead.ts";
 import { SortOperator } from "./sort-operator.ts";
 import { compileSubqueryKeys } from "./subquery-keys.ts";
 import type { UndecodedOutput } from "./undecoded-output.ts";
@@ -136,7 +137,8 @@ export class PlanCompiler implements ExpressionCompiler {
   readonly #drainedScans = new Set<QueryPlan>();
   readonly #skippedRows = new Map<QueryPlan, Compiled>();
   readonly #firstRows = new Map<QueryPlan, FirstRows>();
-  readonly #uncheckedScans = new Set<QueryPlan>();
+  /** The scans of `freeScansOf`. */
+  readonly #uncheckedScans = new Map<QueryPlan, SkippedAhead>();
   readonly #parts: CompiledParts | undefined;
   readonly #ownParts = new Map<QueryPlan, Operator>();
   readonly #undecoded: UndecodedOutput | undefined;
@@ -346,6 +348,7 @@ export class PlanCompiler implements ExpressionCompiler {
     const scan = new ScanOperator(plan, this.expression, {
       lock: this.#scanLocks.get(plan),
       reading: { isUnchecked: this.#uncheckedScans.has(plan) },
+      skippedAhead: this.#uncheckedScans.get(plan),
       prefersColumns: this.#columnScans.has(plan),
       isDrained: this.#drainedScans.has(plan),
       skipped: this.#skippedRows.get(plan),
@@ -382,11 +385,13 @@ export class PlanCompiler implements ExpressionCompiler {
       });
       if (input.locks) return input.operator;
     }
-    for (const scan of freeScansOf(plan)) this.#uncheckedScans.add(scan);
+    const skippedAhead = new SkippedAhead();
+    for (const scan of freeScansOf(plan)) this.#uncheckedScans.set(scan, skippedAhead);
     const wanted = limit && {
       limit: this.#optional(limit.limit),
       offset: this.#optional(limit.offset),
       withTies: limit.tieKeys !== undefined,
+      skippedAhead,
     };
     return new LockRowsOperator(plan, this.operator(plan.input), wanted, ({ key }) =>
       this.maker(key),

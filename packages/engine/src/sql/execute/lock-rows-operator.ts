@@ -9,6 +9,7 @@ import { batchRowsMax, evaluateOne } from "./operator.ts";
 import type { Batch, Compiled, Operator, RowMaker } from "./operator.ts";
 import { tableCodec } from "./row-codec.ts";
 import type { TableCodec } from "./row-codec.ts";
+import { lookedRowsMax, type SkippedAhead } from "./skipped-ahead.ts";
 import type { LockRequest } from "./statement-run.ts";
 
 /** How many rows the LIMIT right above takes, so that no others are locked. */
@@ -17,6 +18,8 @@ export interface WantedRows {
   readonly offset: Compiled | undefined;
   /** WITH TIES: only the rows themselves tell where it ends. */
   readonly withTies: boolean;
+  /** Hears how many were skipped before those. */
+  readonly skippedAhead: SkippedAhead;
 }
 
 interface CompiledLock {
@@ -25,14 +28,13 @@ interface CompiledLock {
   readonly key: RowMaker;
 }
 
-const lookedRowsMax = 256;
 /** Nobody tells whether all rows are wanted. So a pass that is in vain locks so many times those up to its conflict. */
 const lockedAhead = { factor: 8, rowsMin: 2_048 } as const;
 
 /**
  * Locks the stored rows behind each row that comes through; SKIP LOCKED leaves out those it cannot have. Under a LIMIT it tries
  * only as many as are still wanted. Each job that another worker holds or has finished would take a round trip then, and a
- * worker far from the leaseholder would never reach the head of its queue. So once it has skipped one, it looks ahead.
+ * worker far from the leaseholder would never reach the head of its queue. So it looks ahead: at once where the look may lock rows, and otherwise once it has skipped one.
  */
 export class LockRowsOperator implements Operator {
   readonly #input: Operator;
@@ -72,14 +74,17 @@ export class LockRowsOperator implements Operator {
       return yield* this.#lockMany(frame, left);
     }
     const rowsMax = this.#wanted?.withTies === true ? 1 : batchRowsMax;
+    const skippedAhead = skips ? this.#wanted?.skippedAhead : undefined;
     let hasSkipped = false;
+    let skippedCount = 0;
     for await (const batch of this.#input.run(frame)) {
       for (let [ahead, at] = [batch, 0]; at < ahead.length;) {
         let count = Math.min(left, rowsMax);
-        // Of several rows, one that has changed would make it try them one by one.
-        if (hasSkipped || (count > 1 && this.#picks)) {
+        if (hasSkipped || this.#picks) {
           const to = at + lookedRowsMax;
-          const free = await this.#notHeld(ahead.slice(at, to), count, frame);
+          const looked = ahead.slice(at, to);
+          const free = await this.#notHeld(looked, count, frame);
+          skippedCount += looked.length - free.length;
           [ahead, at] = [free.concat(ahead.slice(to)), 0];
           if (free.length === 0) continue;
           count = Math.min(count, free.length);
@@ -88,9 +93,12 @@ export class LockRowsOperator implements Operator {
         at += rows.length;
         const locked = await this.#lock(rows, frame);
         hasSkipped = locked.length < rows.length;
+        skippedCount += rows.length - locked.length;
         if (locked.length === 0) continue;
-        yield locked;
         left -= locked.length;
+        // The limit does not come back once it has its rows.
+        if (left <= 0) skippedAhead?.note(skippedCount);
+        yield locked;
         if (left <= 0) return;
       }
     }

@@ -27,6 +27,7 @@ import { RangeMaker, type ScanRange } from "./scan-range.ts";
 import { measureLookup, noteRowsRemoved } from "./measure.ts";
 import { inBatches, nowOrLater } from "./short-run.ts";
 import { SkipScan } from "./skip-scan.ts";
+import type { SkippedAhead } from "./skipped-ahead.ts";
 import { callTicks, rowTicks } from "./ticks.ts";
 import type { ReadCount } from "./usage/usage.ts";
 import { Waves } from "./waves.ts";
@@ -56,6 +57,8 @@ interface ScanUse {
   readonly isDrained?: boolean;
   /** So many of the first rows are only counted, as by OFFSET. They may come without their values. */
   readonly skipped?: Compiled | undefined;
+  /** Under SKIP LOCKED. */
+  readonly skippedAhead?: SkippedAhead | undefined;
   /** Makes the rows that are not taken from columns or from an index's keys. */
   readonly decoder?: EntryDecoder | undefined;
 }
@@ -92,6 +95,7 @@ export class ScanOperator implements Operator {
   readonly #sieve: (() => RowSieve | undefined) | undefined;
   readonly #lateColumns: (() => ColumnScan | undefined) | undefined;
   readonly #skipped: Compiled | undefined;
+  readonly #skippedAhead: SkippedAhead | undefined;
   readonly #skipScan: SkipScan | undefined;
   readonly #fetcher: RowFetcher;
   readonly #searches: EntryReader;
@@ -146,6 +150,7 @@ export class ScanOperator implements Operator {
       this.#lateColumns = once(() => ColumnScan.ofRest(plan, compile, reading));
     }
     this.#skipped = skipped;
+    this.#skippedAhead = use.skippedAhead;
     keepLayout(this);
   }
 
@@ -232,7 +237,8 @@ export class ScanOperator implements Operator {
       }
       return;
     }
-    const limit = this.#limitHint && (await rowsWanted(this.#limitHint, frame));
+    const taken = this.#limitHint && (await rowsWanted(this.#limitHint, frame));
+    const limit = taken && taken + (this.#skippedAhead?.rows ?? 0);
     const { run } = frame;
     if (range.kind === "prefixes") {
       yield* this.#keepAll(this.#searches.ofPrefixes(range, run), frame, limit);

@@ -152,3 +152,26 @@ test.each(["read committed", "serializable"])(
     expect(batches[2]).toBeGreaterThan(10);
   },
 );
+
+test.for([
+  { how: "one text", count: 1 },
+  { how: "one text", count: 10 },
+  { how: "two texts", count: 10 },
+])(
+  "a worker far from the leaseholder asks once for the locks of its jobs: $count by $how",
+  async ({ how, count }) => {
+    const { cluster, time, connect } = await open(150);
+    const [holder, worker] = [await connect(3), await connect(2)];
+    await time.run(holder("BEGIN; SELECT FROM jobs WHERE id > 70 FOR UPDATE"));
+    const take = async (): Promise<string> => {
+      await worker("BEGIN ISOLATION LEVEL READ COMMITTED");
+      const ids = how === "one text" ? next(count) : (await worker(next(count))).match(/^\d+$/gm);
+      return worker(`DELETE FROM jobs WHERE id IN (${String(ids)}); COMMIT`);
+    };
+    await time.run(take());
+    const requests = vi.spyOn(cluster.node(1).running.stores, "execute");
+    expect(await time.run(take())).toContain(`DELETE ${count}\nCOMMIT`);
+    expect(requests.mock.calls.filter(([, { kind }]) => kind === "lock")).toHaveLength(1);
+    expect(await time.run(worker(next(1)))).toContain(String(70 - 2 * count));
+  },
+);

@@ -163,6 +163,17 @@ test("a statement that was planned before a change, and locks its first row afte
   expect(await time.run(writer("COMMIT"))).toBe("COMMIT");
 });
 
+test("so does one that picks its row with SKIP LOCKED", async () => {
+  const { time, run, writer } = await open();
+  const updating = writer(`${begin}; UPDATE t SET n = DEFAULT WHERE id = (
+    SELECT id FROM t WHERE id > 8 AND (SELECT pg_sleep(1)) IS NOT NULL LIMIT 1 FOR UPDATE SKIP LOCKED
+  ) + 0 * n RETURNING n`);
+  await time.runFor(100);
+  expect(await run(setDefault)).toBe("ALTER TABLE");
+  expect(await time.run(updating)).toContain("7\n");
+  expect(await time.run(writer("COMMIT"))).toBe("COMMIT");
+});
+
 test("a block that began after a change keeps its snapshot", async () => {
   const { time, run, writer } = await open();
   await run(setDefault);
