@@ -5,6 +5,7 @@ import { ledger } from "./ledger.ts";
 import { ListAppend } from "./list-append.ts";
 import { LongFork } from "./long-fork.ts";
 import { Monotonic } from "./monotonic.ts";
+import { queue } from "./queue.ts";
 import { ReadWrite } from "./read-write.ts";
 import { references } from "./references.ts";
 import { Register } from "./register.ts";
@@ -25,6 +26,7 @@ const makers = {
   monotonic: () => new Monotonic(),
   sequential: () => new Sequential(),
   references: () => new ConstraintWorkload(references),
+  queue: () => new ConstraintWorkload(queue),
   stretches: () => new ConstraintWorkload(stretches),
   ledger: () => new ConstraintWorkload(ledger),
   ddl: () => new SchemaChanges(),
