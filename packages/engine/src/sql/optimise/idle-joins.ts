@@ -6,6 +6,7 @@ import { withoutWidening } from "#sql/plan/widening.ts";
 import { isInteger, oids } from "#sql/types/builtin-types.ts";
 import { conjunctsOf } from "./conjuncts.ts";
 import { readsOnly } from "./expression-facts.ts";
+import { isColumnNeverNull } from "./never-null.ts";
 
 /**
  * Whether a join gives each left row exactly once: it drops none, and goes by a key that is unique on the right, or has one row
@@ -55,8 +56,13 @@ function fixedSlot(column: Expression, value: Expression, width: number): number
   return isExact && readsOnly(value, (slot) => slot < width) ? inner.slot - width : undefined;
 }
 
+/** Whether all rows differ in these slots. Nulls of a unique column would fall into one group. */
+export function isKeyOf(plan: QueryPlan, slots: readonly number[]): boolean {
+  return isUniqueIn(plan, new Set(slots.filter((slot) => isColumnNeverNull(plan, slot))));
+}
+
 /** Whether no two rows have equal values, none of them null, in these slots. */
-export function isUniqueIn(plan: QueryPlan, slots: ReadonlySet<number>): boolean {
+function isUniqueIn(plan: QueryPlan, slots: ReadonlySet<number>): boolean {
   switch (plan.kind) {
     case "scan":
       return hasKeyIn(plan, slots);
@@ -67,6 +73,8 @@ export function isUniqueIn(plan: QueryPlan, slots: ReadonlySet<number>): boolean
       const below = sources.flatMap((one) => (one?.kind === "column" ? [one.slot] : []));
       return isUniqueIn(plan.input, new Set(below));
     }
+    case "join":
+      return (plan.type === "semi" || plan.type === "anti") && isUniqueIn(plan.left, slots);
     case "aggregate":
       return plan.groupingSets === undefined && plan.groups.every((_, slot) => slots.has(slot));
     default:

@@ -14,9 +14,8 @@ import { keysBelow } from "./elide-sorts.ts";
 import type { RowEstimator } from "./estimate-rows.ts";
 import { hasSubquery, readsOnly } from "./expression-facts.ts";
 import type { FirstRows } from "./first-matches.ts";
-import { dropsNoLeftRow, isUniqueIn } from "./idle-joins.ts";
+import { dropsNoLeftRow, isKeyOf } from "./idle-joins.ts";
 import { limited } from "./limit-early.ts";
-import { isColumnNeverNull } from "./never-null.ts";
 
 /** The limit has to leave no more than this share of the rows, unless a subquery runs for each. */
 const leftShareMax = 0.5;
@@ -101,9 +100,4 @@ function through(
 
 function columnSlots(expressions: readonly (Expression | undefined)[]): readonly number[] {
   return expressions.flatMap((one) => (one?.kind === "column" ? [one.slot] : []));
-}
-
-/** Nulls of a unique column would fall into one group. */
-function isKeyOf(plan: QueryPlan, slots: readonly number[]): boolean {
-  return isUniqueIn(plan, new Set(slots.filter((slot) => isColumnNeverNull(plan, slot))));
 }

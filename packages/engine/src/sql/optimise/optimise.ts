@@ -28,6 +28,7 @@ import { postponeVolatile } from "./postpone-volatile.ts";
 import { pruneColumns } from "./prune-columns.ts";
 import { pushFilters } from "./push-filters.ts";
 import { requireLockable } from "./require-lockable.ts";
+import { spareRepeats } from "./spare-repeats.ts";
 import { subqueriesLast } from "./subqueries-last.ts";
 import { subqueryJoinKeys } from "./subquery-join-keys.ts";
 import { unnestAggregates } from "./unnest-aggregates.ts";
@@ -71,7 +72,7 @@ function* optimiseLevel(
     pushFilters,
     (input) => lockable(mergeProjects(input)),
     (input) => boundsFromJoins(estimateCtes(input, estimator, ctes), estimator),
-    (input) => countApart(input, estimator),
+    (input) => spareRepeats(countApart(input, estimator), estimator),
     (input) => driveSemiJoins(dropKnownNotNull(input), estimator),
     pruneColumns,
     (input) => limitEarly(mergeProjects(input)),

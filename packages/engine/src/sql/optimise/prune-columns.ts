@@ -1,9 +1,11 @@
 import { assert } from "#base/assert.ts";
+import { eachCteRead } from "#sql/bind/cte-reads.ts";
 import type { AggregateCall, Expression } from "#sql/bind/expression.ts";
 import { mapColumns } from "#sql/bind/expression-walk.ts";
 import { visitOuterColumns } from "#sql/bind/outer-columns.ts";
 import { slotOf } from "#sql/bind/plan-steps.ts";
 import {
+  changesData,
   mapAggregate,
   mapOwnExpressions,
   mapPlanExpressions,
@@ -15,7 +17,9 @@ import type {
   OutputColumn,
   QueryPlan,
   WindowPlan,
+  WithPlan,
 } from "#sql/bind/query-plan.ts";
+import { typeOfColumn } from "#sql/bind/type-ref.ts";
 import { isVolatile } from "#sql/bind/volatility.ts";
 import { visitSlots } from "./expression-facts.ts";
 import { keepsLeftRows } from "./idle-joins.ts";
@@ -27,13 +31,16 @@ interface Pruned {
   readonly places: ReadonlyMap<number, number>;
 }
 
+/** The slots that each read needs, by the id of its WITH query. */
+type CteReads = Map<number, ReadonlySet<number>[]>;
+
 /** Stops computing and reading columns that nothing further up looks at. The plan's own row stays. */
 export function pruneColumns(plan: QueryPlan): QueryPlan {
-  return keepAll(plan);
+  return keepAll(plan, new Map());
 }
 
-function keepAll(plan: QueryPlan): QueryPlan {
-  const { plan: pruned } = prune(plan, new Set(plan.columns.keys()));
+function keepAll(plan: QueryPlan, reads: CteReads): QueryPlan {
+  const { plan: pruned } = prune(plan, new Set(plan.columns.keys()), reads);
   assert(pruned.columns.length === plan.columns.length, "a wanted column was pruned");
   return pruned;
 }
@@ -42,7 +49,7 @@ function identity(plan: QueryPlan): Pruned {
   return { plan, places: new Map(plan.columns.map((_, slot) => [slot, slot])) };
 }
 
-function prune(plan: QueryPlan, needed: ReadonlySet<number>): Pruned {
+function prune(plan: QueryPlan, needed: ReadonlySet<number>, reads: CteReads): Pruned {
   switch (plan.kind) {
     case "scan": {
       const used = new Set(needed);
@@ -76,7 +83,7 @@ function prune(plan: QueryPlan, needed: ReadonlySet<number>): Pruned {
       const expressions = plan.expressions.filter((_, slot) => wanted.has(slot));
       const used = new Set<number>();
       for (const expression of expressions) addSlots(used, expression);
-      const input = prune(plan.input, used);
+      const input = prune(plan.input, used, reads);
       return {
         plan: {
           ...plan,
@@ -99,7 +106,7 @@ function prune(plan: QueryPlan, needed: ReadonlySet<number>): Pruned {
         if (item.kind === "scalar") addSlots(used, item.expression);
         else item.args.forEach((arg) => addSlots(used, arg));
       }
-      const input = prune(plan.input, used);
+      const input = prune(plan.input, used, reads);
       const moved = mapOwnExpressions({ ...plan, items, columns: kept }, (expression) =>
         move(expression, input.places),
       );
@@ -110,52 +117,99 @@ function prune(plan: QueryPlan, needed: ReadonlySet<number>): Pruned {
     case "sort":
     case "limit":
     case "lockRows":
-      return pruneThrough(plan, needed);
+      return pruneThrough(plan, needed, reads);
     case "distinct":
-      return pruneThrough(plan, plan.on === undefined ? new Set(plan.columns.keys()) : needed);
+      return pruneThrough(
+        plan,
+        plan.on === undefined ? new Set(plan.columns.keys()) : needed,
+        reads,
+      );
     case "window":
-      return pruneWindow(plan, needed);
+      return pruneWindow(plan, needed, reads);
     case "aggregate":
-      return pruneAggregate(plan, needed);
+      return pruneAggregate(plan, needed, reads);
     case "join":
-      return pruneJoin(plan, needed);
-    case "with": {
-      const body = prune(plan.body, needed);
-      const ctes = plan.ctes.map((cte) => ({ ...cte, plan: keepAll(cte.plan) }));
-      return {
-        plan: { ...plan, ctes, body: body.plan, columns: body.plan.columns },
-        places: body.places,
-      };
-    }
+      return pruneJoin(plan, needed, reads);
+    case "with":
+      return pruneWith(plan, needed, reads);
     case "setOperation":
       if (plan.operation === "union" && plan.all && needed.size < plan.columns.length) {
         const { kept, places } = keepSlots(plan.columns, needed);
-        const [left, right] = [pruneBranch(plan.left, needed), pruneBranch(plan.right, needed)];
+        const [left, right] = [
+          pruneBranch(plan.left, needed, reads),
+          pruneBranch(plan.right, needed, reads),
+        ];
         return { plan: { ...plan, left, right, columns: kept }, places };
       }
-      return identity({ ...plan, left: keepAll(plan.left), right: keepAll(plan.right) });
+      return identity({
+        ...plan,
+        left: keepAll(plan.left, reads),
+        right: keepAll(plan.right, reads),
+      });
     case "recursive":
-      return identity({ ...plan, start: keepAll(plan.start), step: keepAll(plan.step) });
+      return identity({
+        ...plan,
+        start: keepAll(plan.start, reads),
+        step: keepAll(plan.step, reads),
+      });
     case "modify":
-      return identity(pruneModify(plan));
+      return identity(pruneModify(plan, reads));
     case "virtualScan":
     case "longValues":
     case "functionScan":
+      return identity(plan);
     case "cteScan":
+      reads.get(plan.cteId)?.push(needed);
       return identity(plan);
   }
 }
 
+/** A query is kept for its reads with nulls in the columns that none of them needs. Those in subqueries are pruned later, and may need all. */
+function pruneWith(plan: WithPlan, needed: ReadonlySet<number>, reads: CteReads): Pruned {
+  for (const { id } of plan.ctes) reads.set(id, []);
+  const body = prune(plan.body, needed, reads);
+  const counts = new Map<number, number>();
+  const count = (id: number): void => void counts.set(id, (counts.get(id) ?? 0) + 1);
+  eachCteRead(body.plan, count);
+  // The last first: each reads only those before it.
+  const ctes = plan.ctes.toReversed().map((cte) => {
+    const known = reads.get(cte.id) ?? [];
+    const isKnown = known.length === counts.get(cte.id) && cte.plan.kind !== "recursive";
+    const own =
+      isKnown && !changesData(cte.plan)
+        ? withNulls(cte.plan, new Set(known.flatMap((slots) => [...slots])), reads)
+        : keepAll(cte.plan, reads);
+    eachCteRead(own, count);
+    return { ...cte, plan: own };
+  });
+  return {
+    plan: { ...plan, ctes: ctes.reverse(), body: body.plan, columns: body.plan.columns },
+    places: body.places,
+  };
+}
+
+function withNulls(plan: QueryPlan, needed: ReadonlySet<number>, reads: CteReads): QueryPlan {
+  const { plan: input, places } = prune(plan, needed, reads);
+  const { columns } = plan;
+  if (input.columns.length === columns.length) return input;
+  const expressions = columns.map((column, slot): Expression =>
+    needed.has(slot)
+      ? move(slotOf(column, slot), places)
+      : { kind: "constant", value: null, result: typeOfColumn(column) },
+  );
+  return { kind: "project", input, expressions, columns };
+}
+
 /** The target's row stays whole, and so in its slots. Of the columns of FROM or USING behind it, those that are read stay. */
-function pruneModify(plan: ModifyPlanNode): ModifyPlanNode {
+function pruneModify(plan: ModifyPlanNode, reads: CteReads): ModifyPlanNode {
   const { modify } = plan;
   const { length } = modify.table.columns;
   if (modify.kind === "insert" || modify.source.columns.length === length) {
-    return { ...plan, modify: { ...modify, source: keepAll(modify.source) } };
+    return { ...plan, modify: { ...modify, source: keepAll(modify.source, reads) } };
   }
   const used = new Set(modify.table.columns.keys());
   mapOwnExpressions(plan, (expression) => (addSlots(used, expression), expression));
-  const { plan: source, places } = prune(modify.source, used);
+  const { plan: source, places } = prune(modify.source, used, reads);
   const moved = mapOwnExpressions(plan, (expression) => move(expression, places));
   assert(moved.kind === "modify", "a walk keeps the kind of a node");
   assert(length === 0 || places.get(length - 1) === length - 1, "the target's row has moved");
@@ -163,8 +217,8 @@ function pruneModify(plan: ModifyPlanNode): ModifyPlanNode {
 }
 
 /** A branch of UNION ALL with just these columns, in their order. */
-function pruneBranch(branch: QueryPlan, needed: ReadonlySet<number>): QueryPlan {
-  const { plan: input, places } = prune(branch, needed);
+function pruneBranch(branch: QueryPlan, needed: ReadonlySet<number>, reads: CteReads): QueryPlan {
+  const { plan: input, places } = prune(branch, needed, reads);
   if (input.columns.length === needed.size) return input;
   const expressions = branch.columns.flatMap((column, slot) =>
     needed.has(slot) ? [move(slotOf(column, slot), places)] : [],
@@ -176,13 +230,14 @@ function pruneBranch(branch: QueryPlan, needed: ReadonlySet<number>): QueryPlan 
 function pruneThrough(
   plan: QueryPlan & { readonly kind: "filter" | "sort" | "limit" | "lockRows" | "distinct" },
   needed: ReadonlySet<number>,
+  reads: CteReads,
 ): Pruned {
   const used = new Set(needed);
   mapOwnExpressions(plan, (expression) => {
     addSlots(used, expression);
     return expression;
   });
-  const input = prune(plan.input, used);
+  const input = prune(plan.input, used, reads);
   if (input.plan === plan.input) return identity(plan);
   const moved = mapOwnExpressions(plan, (expression) => move(expression, input.places));
   assert(moved.kind === plan.kind && "input" in moved, "a walk keeps the kind of a node");
@@ -192,7 +247,7 @@ function pruneThrough(
   };
 }
 
-function pruneWindow(whole: WindowPlan, needed: ReadonlySet<number>): Pruned {
+function pruneWindow(whole: WindowPlan, needed: ReadonlySet<number>, reads: CteReads): Pruned {
   const width = whole.input.columns.length;
   let hasEffects = false;
   mapOwnExpressions(whole, (expression) => {
@@ -201,13 +256,13 @@ function pruneWindow(whole: WindowPlan, needed: ReadonlySet<number>): Pruned {
   });
   const isKept = (_: unknown, index: number): boolean => hasEffects || needed.has(width + index);
   const plan = { ...whole, calls: whole.calls.filter(isKept) };
-  if (plan.calls.length === 0) return prune(plan.input, needed);
+  if (plan.calls.length === 0) return prune(plan.input, needed, reads);
   const used = new Set([...needed].filter((slot) => slot < width));
   mapOwnExpressions(plan, (expression) => {
     addSlots(used, expression);
     return expression;
   });
-  const input = prune(plan.input, used);
+  const input = prune(plan.input, used, reads);
   const moved = mapOwnExpressions(plan, (expression) => move(expression, input.places));
   assert(moved.kind === "window", "a walk keeps the kind of a node");
   const places = new Map(input.places);
@@ -221,6 +276,7 @@ function pruneWindow(whole: WindowPlan, needed: ReadonlySet<number>): Pruned {
 function pruneAggregate(
   plan: QueryPlan & { readonly kind: "aggregate" },
   needed: ReadonlySet<number>,
+  reads: CteReads,
 ): Pruned {
   const groupCount = plan.groups.length;
   const isKept = (index: number): boolean => needed.has(groupCount + index);
@@ -232,7 +288,7 @@ function pruneAggregate(
   const used = new Set<number>();
   for (const group of groups) addSlots(used, group);
   for (const call of aggregates) addAggregateSlots(used, call);
-  const input = prune(plan.input, used);
+  const input = prune(plan.input, used, reads);
   const places = new Map<number, number>();
   const columns: OutputColumn[] = [];
   plan.columns.forEach((column, slot) => {
@@ -262,10 +318,10 @@ function addAggregateSlots(used: Set<number>, call: AggregateCall): void {
   });
 }
 
-function pruneJoin(join: JoinPlan, needed: ReadonlySet<number>): Pruned {
+function pruneJoin(join: JoinPlan, needed: ReadonlySet<number>, reads: CteReads): Pruned {
   const width = join.left.columns.length;
   if ([...needed].every((slot) => slot < width) && keepsLeftRows(join)) {
-    return prune(join.left, needed);
+    return prune(join.left, needed, reads);
   }
   const leftUsed = new Set<number>();
   const rightUsed = new Set<number>();
@@ -285,8 +341,8 @@ function pruneJoin(join: JoinPlan, needed: ReadonlySet<number>): Pruned {
       if (depth === 1) leftUsed.add(slot);
     });
   }
-  const left = prune(join.left, leftUsed);
-  const prunedRight = prune(join.right, rightUsed);
+  const left = prune(join.left, leftUsed, reads);
+  const prunedRight = prune(join.right, rightUsed, reads);
   const right = seesLeft
     ? mapPlanExpressions(prunedRight.plan, 1, (expression, nesting) =>
         move(expression, left.places, nesting),
