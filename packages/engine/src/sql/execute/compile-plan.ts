@@ -399,6 +399,7 @@ export class PlanCompiler implements ExpressionCompiler {
   }
 
   #with(plan: WithPlan): Operator {
+    for (const cte of plan.ctes) this.#preferColumns(cte.plan);
     return new WithOperator(
       plan.ctes.map((cte) => ({
         id: cte.id,
