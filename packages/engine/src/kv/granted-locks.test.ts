@@ -54,6 +54,13 @@ describe.for<Isolation>(["serializable", "repeatableRead", "readCommitted"])(
       expect(lockAgain("a", { strength: "share" })).toBeUndefined();
     });
 
+    test("keeps its value also where the client that asked for it had no use for that", async () => {
+      const { time, transaction, lock, lockAgain } = await open(isolation);
+      await time.run(transaction.get(key("a")));
+      await lock("a", { isWithoutValues: true, mustLast: true });
+      expect(lockAgain("a")).toEqual(["1"]);
+    });
+
     test("for a reference tells only that its key is still there", async () => {
       const { lock, lockAgain } = await open(isolation);
       for (const name of "ax") await lock(name, forReference);

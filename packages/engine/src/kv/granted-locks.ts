@@ -1,5 +1,5 @@
 import { keyString } from "#base/bytes.ts";
-import { laterTimestamp, type Timestamp } from "#base/hlc.ts";
+import type { Timestamp } from "#base/hlc.ts";
 import type { NodeId } from "#base/ids.ts";
 import type { RangeLocation } from "#cluster/range-locations.ts";
 import { isTableLock, type LockStrength } from "#range/lock-owner.ts";
@@ -48,12 +48,10 @@ export class GrantedLocks {
 
   add(location: RangeLocation, request: LockRequest, answer: LockedResponse): void {
     const { keys, strength, knownAt, isUnderTableLock } = request;
-    const isPlain = isUnderTableLock !== true && !isTableLock(strength);
+    const isPlain = knownAt === undefined && isUnderTableLock !== true && !isTableLock(strength);
     if (!isPlain || answer.pending !== undefined || !this.#makeRoom(keys.length)) return;
-    // The range may have been on this node when it answered. Then it has left out what is no newer than `knownAt`.
-    const writtenAt = laterTimestamp(answer.writtenAt, knownAt ?? answer.writtenAt);
-    const bare = this.#bareGrant(location, strength, answer.timestamp, writtenAt);
-    const keepsValues = knownAt === undefined && keys.length <= valuesMax;
+    const bare = this.#bareGrant(location, strength, answer.timestamp, answer.writtenAt);
+    const keepsValues = keys.length <= valuesMax;
     if (keepsValues && (this.#valueCount += keys.length) > valuesMax) {
       this.#grants.clear();
       this.#valueCount = keys.length;

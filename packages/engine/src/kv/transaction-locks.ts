@@ -197,7 +197,8 @@ export class TransactionLocks {
           mayShorten: wanted.length > 1,
           takesPending: keys.length === 1 && options.takesPending,
           isUnderTableLock: options.isUnderTableLock,
-          knownAt,
+          // Another node sends the values in any case. This way they are sure to be there, wherever the lease moves.
+          knownAt: router.isHere(location) ? knownAt : undefined,
         };
         const answer = await router.execute(first, request, { signal, location, searchTime });
         if (isMoved(answer)) continue;
