@@ -73,6 +73,8 @@ function isUniqueIn(plan: QueryPlan, slots: ReadonlySet<number>): boolean {
       const below = sources.flatMap((one) => (one?.kind === "column" ? [one.slot] : []));
       return isUniqueIn(plan.input, new Set(below));
     }
+    case "distinct":
+      return plan.on?.every((one) => one.kind === "column" && slots.has(one.slot)) ?? false;
     case "join":
       return (plan.type === "semi" || plan.type === "anti") && isUniqueIn(plan.left, slots);
     case "aggregate":

@@ -28,10 +28,12 @@ import { postponeVolatile } from "./postpone-volatile.ts";
 import { pruneColumns } from "./prune-columns.ts";
 import { pushFilters } from "./push-filters.ts";
 import { requireLockable } from "./require-lockable.ts";
+import { usedByCaller } from "./row-use.ts";
 import { spareRepeats } from "./spare-repeats.ts";
 import { subqueriesLast } from "./subqueries-last.ts";
 import { subqueryJoinKeys } from "./subquery-join-keys.ts";
 import { unnestAggregates } from "./unnest-aggregates.ts";
+import { unnestLaterals } from "./unnest-laterals.ts";
 import { unnestSubqueries } from "./unnest-subqueries.ts";
 
 export interface OptimiserContext extends EstimatorContext {
@@ -62,15 +64,16 @@ function* optimiseLevel(
   wantsOneRow = false,
 ): Steps<QueryPlan> {
   const paths = { wantsOneRow, readsAll: context.readsAll, ...context.listeners };
+  const use = usedByCaller(wantsOneRow);
   const withPaths = (input: QueryPlan): QueryPlan => choosePaths(input, estimator, paths);
   const passes: readonly ((input: QueryPlan) => QueryPlan)[] = [
     // The logical plan: fewer and simpler nodes with the same rows.
     (input) => inlineLaterals(dropIdleSorts(input)),
     (input) => postponeSubqueries(postponeVolatile(input)),
     (input) => subqueryJoinKeys(unnestSubqueries(input)),
-    (input) => unnestAggregates(input, estimator, context.evalContext),
+    (input) => unnestAggregates(input, estimator, context.evalContext, use),
     pushFilters,
-    (input) => lockable(mergeProjects(input)),
+    (input) => lockable(mergeProjects(unnestLaterals(input, estimator, context.evalContext, use))),
     (input) => boundsFromJoins(estimateCtes(input, estimator, ctes), estimator),
     (input) => spareRepeats(countApart(input, estimator), estimator),
     (input) => driveSemiJoins(dropKnownNotNull(input), estimator),

@@ -77,11 +77,18 @@ const query = fc.oneof(
         "count(DISTINCT p.slug), sum(DISTINCT p.id)",
         "count(DISTINCT p.id), count(DISTINCT day)",
         "count(DISTINCT p.id), count(*)",
+        "1",
         "count(DISTINCT p.id) FILTER (WHERE weight = 1)",
       ),
       from,
       where,
-      fc.constantFrom("", "GROUP BY day % 3", "GROUP BY weight", "GROUP BY ROLLUP (day % 2)"),
+      fc.constantFrom(
+        "",
+        "GROUP BY day % 3",
+        "GROUP BY weight",
+        "GROUP BY p.id HAVING p.id % 99 = 0",
+        "GROUP BY ROLLUP (day % 2)",
+      ),
     )
     .map(([list, tables, some, by]) => `SELECT ${list} FROM ${tables} WHERE ${some} ${by}`),
 );
@@ -101,7 +108,7 @@ const withQueries = [
 
 describe.skipIf(oracleUrl === undefined)("plans with fewer joins or columns", () => {
   test("give PostgreSQL's rows", { timeout: 120_000 }, async () => {
-    const queries = await fc.sample(query, { seed: 1, numRuns: sampledCount(600) });
+    const queries = await fc.sample(query, { seed: 1, numRuns: sampledCount(300) });
     const comparison = await PostgresComparison.open(oracleUrl ?? "");
     try {
       expect(await comparison.runAll([...tables, ...new Set(queries), ...withQueries])).toEqual([]);

@@ -1,7 +1,7 @@
 /*
  * ORMs join children to filter by them, or just in case, and then ask for DISTINCT parents or count those. Where repeats do not count
  * and only the first table is read, its left joins can go and its inner joins need to find one match only. With a key of that table
- * among the columns, no row is repeated then, and DISTINCT goes too.
+ * among the columns, no row is repeated then, and DISTINCT goes too. So does a GROUP BY without aggregates.
  */
 
 import type { AggregateCall, Expression } from "#sql/bind/expression.ts";
@@ -28,6 +28,11 @@ export function spareRepeats(plan: QueryPlan, estimator: RowEstimator): QueryPla
     const isIdle = isKeyOf(lean.input, [...lean.columns.keys()]);
     return isIdle ? { ...lean.input, columns: lean.columns } : lean;
   }
+  const { input, groups, columns } = lean;
+  const grouped = groups.flatMap((one) => (one.kind === "column" ? [one.slot] : []));
+  if (columns.length === groups.length && isKeyOf(input, grouped)) {
+    return { kind: "project", input, expressions: groups, columns };
+  }
   const aggregates = lean.aggregates.map((call) =>
     countsKeys(call, lean.input) ? { ...call, distinct: false } : call,
   );
@@ -37,7 +42,8 @@ export function spareRepeats(plan: QueryPlan, estimator: RowEstimator): QueryPla
 function ignoresRepeats(plan: QueryPlan): plan is DistinctPlan | AggregatePlan {
   if (plan.kind === "distinct") return plan.on === undefined;
   if (plan.kind !== "aggregate" || plan.groupingSets !== undefined) return false;
-  return plan.aggregates.length > 0 && plan.aggregates.every((call) => call.distinct);
+  const isOverAll = plan.groups.length + plan.aggregates.length === 0;
+  return !isOverAll && plan.aggregates.every((call) => call.distinct);
 }
 
 function standsOnJoin(plan: QueryPlan): boolean {
