@@ -278,6 +278,8 @@ export interface SortPlan extends Node {
   readonly keys: readonly SortKey[];
   /** Only this many first rows are wanted (top-k). */
   readonly limitHint: Expression | undefined;
+  /** So are those whose keys are equal to the last one's. */
+  readonly keepsTies?: true;
   /** The input comes in the order of so many of the first keys. */
   readonly presortedCount?: number;
 }

@@ -480,17 +480,19 @@ export class PlanCompiler implements ExpressionCompiler {
     );
   }
 
-  #sort({ input, keys, presortedCount, limitHint }: SortPlan): Operator {
+  #sort({ input, keys, presortedCount, limitHint, keepsTies }: SortPlan): Operator {
     const keyed = new ComputedColumns(input.columns.length, this.expression);
     const slotKeys = keys.map((key) => slotKey(key, keyed.slotOf(key.expression)));
-    const limit = this.#optional(limitHint);
+    const count = this.#optional(limitHint);
     // A presorted input is read only up to its first rows, so none must be held back.
-    const top = limit && presortedCount === undefined && keysBelowProjection(input, keys);
-    if (top) this.#firstRows.set(top.source, { keys: top.keys, count: limit });
+    const top = count && presortedCount === undefined && keysBelowProjection(input, keys);
+    if (top) this.#firstRows.set(top.source, { keys: top.keys, count });
     const rows = presortedCount === undefined ? this.drainedInput(input) : this.operator(input);
     // The same scan may stand elsewhere in the plan, too.
     if (top) this.#firstRows.delete(top.source);
     const width = keyed.width > input.columns.length ? input.columns.length : undefined;
+    // Unlike `withFirstRows`, the sorter would cut ties off.
+    const limit = keepsTies ? undefined : count;
     return new SortOperator(keyed.over(rows), { keys: slotKeys, presortedCount, limit, width });
   }
 }

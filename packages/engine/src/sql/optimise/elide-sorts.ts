@@ -33,17 +33,26 @@ interface Taken {
   readonly isLimited: boolean;
   /** Undefined: all of them, or an unknown number. */
   readonly count: Expression | undefined;
-  /** SKIP LOCKED lies between, so that it may take more. */
+  /** It may take more: it has WITH TIES, or SKIP LOCKED lies between. */
   readonly mayTakeMore: boolean;
 }
 
 function elideUnderLimit(limit: LimitPlan): QueryPlan {
   const taken = {
     isLimited: limit.limit !== undefined,
-    count: rowsTaken(limit),
-    mayTakeMore: false,
+    count: rowsTaken({ ...limit, tieKeys: undefined }),
+    mayTakeMore: limit.tieKeys !== undefined,
   };
-  return { ...limit, input: elideForFirstRows(limit.input, taken) };
+  return { ...limit, input: withTies(elideForFirstRows(limit.input, taken), limit) };
+}
+
+/** The input of a limit WITH TIES, whose sort is told of it. */
+function withTies(plan: QueryPlan, limit: LimitPlan): QueryPlan {
+  if (limit.tieKeys === undefined) return plan;
+  if (plan.kind === "project") return { ...plan, input: withTies(plan.input, limit) };
+  const isOwn = plan.kind === "sort" && plan.keys.length === limit.tieKeys.length;
+  if (!isOwn || (plan.presortedCount ?? plan.limitHint) !== undefined) return plan;
+  return { ...plan, limitHint: rowsTaken({ ...limit, tieKeys: undefined }), keepsTies: true };
 }
 
 function elideForFirstRows(plan: QueryPlan, taken: Taken): QueryPlan {
@@ -134,7 +143,7 @@ export function provideOrder(
   }
 }
 
-function isSameKey(key: SortKey, other: SortKey | undefined): boolean {
+export function isSameKey(key: SortKey, other: SortKey | undefined): boolean {
   return (
     key.descending === other?.descending &&
     key.nullsFirst === other.nullsFirst &&

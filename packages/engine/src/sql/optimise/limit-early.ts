@@ -6,25 +6,68 @@
 import type { Expression, SortKey } from "#sql/bind/expression.ts";
 import { sorted } from "#sql/bind/plan-steps.ts";
 import { mapInputs } from "#sql/bind/plan-walk.ts";
-import type { ProjectPlan, QueryPlan, SortPlan } from "#sql/bind/query-plan.ts";
+import type {
+  LimitPlan,
+  ProjectPlan,
+  QueryPlan,
+  SortPlan,
+  WindowPlan,
+} from "#sql/bind/query-plan.ts";
 import { isVolatile } from "#sql/bind/volatility.ts";
-import { keysBelow } from "./elide-sorts.ts";
+import { isSameKey, keysBelow } from "./elide-sorts.ts";
 import { hasSubquery } from "./expression-facts.ts";
 import { isFixed, lastRowNumber, rowCount, rowsTaken } from "./row-counts.ts";
 
 export function limitEarly(plan: QueryPlan): QueryPlan {
   const mapped = mapInputs(plan, limitEarly);
   if (mapped.kind === "filter" && mapped.input.kind === "window") {
-    const window = mapped.input;
-    const last =
-      window.partitionBy.length > 0 ? undefined : lastRowNumber(mapped.condition, window);
-    return last === undefined ? mapped : { ...mapped, input: limited(window, last) };
+    const { condition, input: window } = mapped;
+    if (window.partitionBy.length > 0) return mapped;
+    const last = lastRowNumber(condition, window);
+    if (last !== undefined) return { ...mapped, input: limited(overFirstRows(window, last), last) };
+    const lastRank = lastRowNumber(condition, window, "rank");
+    return lastRank === undefined ? mapped : { ...mapped, input: overFirstRows(window, lastRank) };
   }
   if (mapped.kind !== "limit") return mapped;
   const count = rowsTaken(mapped);
   if (count === undefined || !isFixed(count)) return mapped;
-  const input = limitUnderSort(mapped.input, rowCount(count));
+  const input = limitUnderWindow(limitUnderSort(mapped.input, rowCount(count)), rowCount(count));
   return input === mapped.input ? mapped : { ...mapped, input };
+}
+
+/** A leaderboard. `keys`: those of the sort between the limit and the plan, if there is one. */
+function limitUnderWindow(
+  plan: QueryPlan,
+  count: Expression,
+  keys?: readonly SortKey[],
+): QueryPlan {
+  if (plan.kind === "sort" && keys === undefined)
+    return withInput(plan, limitUnderWindow(plan.input, count, plan.keys));
+  if (plan.kind === "project" && !plan.expressions.some(isVolatile)) {
+    const below = keys && keysBelow(plan, keys);
+    if (keys !== undefined && below === undefined) return plan;
+    return withInput(plan, limitUnderWindow(plan.input, count, below));
+  }
+  if (plan.kind !== "window" || plan.partitionBy.length > 0) return plan;
+  const first = keys?.[0];
+  const isByPlace =
+    first?.descending === false &&
+    first.expression.kind === "column" &&
+    first.expression.slot >= plan.input.columns.length;
+  const isInOrder =
+    keys === undefined || isByPlace || plan.orderBy.every((key, at) => isSameKey(key, keys[at]));
+  return isInOrder ? overFirstRows(plan, count) : plan;
+}
+
+/** The window, which has no partitions, for so many first rows and their peers. The others bear on no rank of these. */
+function overFirstRows(window: WindowPlan, count: Expression): WindowPlan {
+  const { input, orderBy, calls } = window;
+  const looksBack = calls.every(({ fn }) => fn.kind === "window" && fn.reads === "place");
+  const isPlain = orderBy.every(
+    ({ expression }) => !isVolatile(expression) && !hasSubquery(expression),
+  );
+  if (!looksBack || !isPlain || orderBy.length === 0) return window;
+  return { ...window, input: { ...limited(sorted(input, orderBy), count), tieKeys: orderBy } };
 }
 
 /** The first rows of a UNION ALL, in any order, are among the first rows of its branches. */
@@ -61,7 +104,7 @@ function withInput(plan: ProjectPlan | SortPlan, input: QueryPlan): QueryPlan {
   return input === plan.input ? plan : { ...plan, input };
 }
 
-export function limited(input: QueryPlan, limit: Expression): QueryPlan {
+export function limited(input: QueryPlan, limit: Expression): LimitPlan {
   return {
     kind: "limit",
     input,

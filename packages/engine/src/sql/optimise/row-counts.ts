@@ -23,13 +23,21 @@ export function rowsTaken({ limit, offset, tieKeys }: LimitPlan): Expression | u
   return isFixed(limit) && isFixed(offset) ? rowCount(limit, offset) : undefined;
 }
 
-/** Of a filter with `row_number() OVER (ORDER BY a) <= 10`, the 10. */
-export function lastRowNumber(filter: Expression, window: WindowPlan): Expression | undefined {
-  const [last] = conjunctsOf(filter).flatMap((one) => rowNumberBound(one, window) ?? []);
+/** Of a filter with `row_number() OVER (ORDER BY a) <= 10`, the 10. Or the same for another call. */
+export function lastRowNumber(
+  filter: Expression,
+  window: WindowPlan,
+  call: "row_number" | "rank" = "row_number",
+): Expression | undefined {
+  const [last] = conjunctsOf(filter).flatMap((one) => rowNumberBound(one, window, call) ?? []);
   return last && rowCount(last);
 }
 
-function rowNumberBound(condition: Expression, window: WindowPlan): Expression | undefined {
+function rowNumberBound(
+  condition: Expression,
+  window: WindowPlan,
+  call: string,
+): Expression | undefined {
   if (condition.kind !== "call" || condition.syntax !== "operator") return undefined;
   const { name } = condition.fn;
   const [left, right] = condition.args;
@@ -38,7 +46,7 @@ function rowNumberBound(condition: Expression, window: WindowPlan): Expression |
     left.kind === "column" ? [left, name, right] : [right, commuted[name], left];
   if (number.kind !== "column" || operator === ">" || operator === ">=") return undefined;
   const fn = window.calls[number.slot - window.input.columns.length]?.fn;
-  const isRowNumber = fn?.kind === "window" && fn.name === "row_number";
+  const isRowNumber = fn?.kind === "window" && fn.name === call;
   return isRowNumber && isInteger(bound.result.type.oid) && isFixed(bound) ? bound : undefined;
 }
 

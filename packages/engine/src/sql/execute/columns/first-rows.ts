@@ -41,7 +41,7 @@ export function keysBelowProjection(
   return first && { source: project?.input ?? input, keys: [first, ...further] };
 }
 
-/** Where the input gives blocks, this makes only rows that may be among the first. */
+/** Where the input gives blocks, this makes only rows that may be among the first, or equal to one of those. */
 export function withFirstRows(input: Operator, first: FirstRows, compile: Compile): Operator {
   const expressions = first.keys.map(({ expression }) => expression);
   const makers = {
