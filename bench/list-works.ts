@@ -14,6 +14,14 @@ const queries = {
     LEFT JOIN LATERAL (SELECT json_agg(v) FROM visits v WHERE member = m.id) v ON true ORDER BY joined DESC LIMIT 20`,
   "the newest 20 with a count of those": `SELECT m.*, count(v.id) FROM members m
     LEFT JOIN visits v ON member = m.id GROUP BY m.id ORDER BY joined DESC LIMIT 20`,
+  "the first 20 by a value of their first related row": `SELECT * FROM members m
+    ORDER BY (SELECT id FROM visits WHERE member = m.id ORDER BY id % 7, id LIMIT 1) DESC LIMIT 20`,
+  "a count of rows by three related ones each": `SELECT count(*) FROM members m
+    WHERE 777 IN (SELECT id FROM visits WHERE member = m.id ORDER BY id % 7 LIMIT 3)`,
+  "the newest 20 distinct rows of a join": `SELECT DISTINCT m.* FROM members m
+    JOIN visits v ON member = m.id WHERE v.id % 3 = 0 ORDER BY joined DESC LIMIT 20`,
+  "the newest 20 with their ranks":
+    "SELECT *, rank() OVER (ORDER BY joined DESC) FROM members ORDER BY joined DESC LIMIT 20",
   "page 250 by a text": "SELECT * FROM members ORDER BY email LIMIT 20 OFFSET 4980",
   "five rows by random()": "SELECT * FROM members ORDER BY random() LIMIT 5",
   "a row by a text in its jsonb": "SELECT * FROM members WHERE profile ->> 'login' = 'm777'",

@@ -140,6 +140,8 @@ export interface ScanPlan extends Node {
   readonly skipping?: Skipping | undefined;
   /** The optimiser has found a sort cheaper than any other index or direction. */
   readonly givesNoOrder?: true;
+  /** After so many runs in one statement, all rows are read by this index and kept. Its constraint has only equalities then. */
+  readonly kept?: { readonly indexId: number; readonly afterRuns: number };
   /** So many rows are likely to be enough; undefined: all are wanted. */
   readonly limitHint: Expression | undefined;
 }

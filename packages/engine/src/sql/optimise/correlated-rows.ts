@@ -2,13 +2,14 @@
 
 import { indexesOf } from "#catalog/descriptor.ts";
 import type { AggregateCall, Expression, Subquery } from "#sql/bind/expression.ts";
-import { mapColumns } from "#sql/bind/expression-walk.ts";
+import { mapColumns, sameExpression } from "#sql/bind/expression-walk.ts";
 import { visitOuterColumns, visitOuterOfExpression } from "#sql/bind/outer-columns.ts";
 import { filtered } from "#sql/bind/plan-steps.ts";
 import { inputsOf } from "#sql/bind/plan-walk.ts";
 import type { OutputColumn, QueryPlan } from "#sql/bind/query-plan.ts";
 import { boolType } from "#sql/bind/type-ref.ts";
 import { isVolatilePlan } from "#sql/bind/volatility.ts";
+import { withoutWidening } from "#sql/plan/widening.ts";
 import type { EvalContext } from "#sql/types/function.ts";
 import { allOf, conjunctsOf } from "./conjuncts.ts";
 import type { RowEstimator } from "./estimate-rows.ts";
@@ -47,24 +48,33 @@ export interface GroupedShape extends CorrelatedRows {
   readonly valueOfNone: Expression;
 }
 
-/** Matches EXISTS, and project (aggregate without groups), over rows where the outer row only appears in equalities. */
+/** Matches EXISTS, and an aggregate that gives one row at most, over rows where the outer row only appears in equalities. */
 export function groupedShape(
   { mode, plan, result }: Pick<Subquery, "mode" | "plan" | "result">,
   context: EvalContext,
 ): GroupedShape | undefined {
   if (plan.kind !== "project" || !isMovable(plan)) return undefined;
-  if (mode === "exists") {
-    const rows = correlatedRows(plan.input);
+  const { input, expressions: fields } = plan;
+  const [aggregate, having] = input.kind === "filter" ? [input.input, input.condition] : [input];
+  const found = mode === "exists" ? correlatedRows(input) : undefined;
+  if (found !== undefined) {
     const [value, valueOfNone] = [truth(true), truth(false)];
-    return rows && { ...rows, aggregates: [], aggregateColumns: [], value, valueOfNone };
+    return { ...found, aggregates: [], aggregateColumns: [], value, valueOfNone };
   }
-  const { input: aggregate, expressions: fields } = plan;
-  if ((mode !== "scalar" && mode !== "row") || aggregate.kind !== "aggregate") return undefined;
-  const value: Expression | undefined =
-    mode === "row" ? { kind: "row", fields, result } : fields[0];
-  if (value === undefined || hasSubquery(value)) return undefined;
+  if (aggregate.kind !== "aggregate") return undefined;
   const { groups, groupingSets, groupingCalls, aggregates, columns } = aggregate;
-  if (groups.length + groupingCalls.length > 0 || groupingSets !== undefined) return undefined;
+  const isWhole = groups.length === 0 && having === undefined;
+  if (mode === "row" ? !isWhole : mode !== "scalar" && mode !== "exists") return undefined;
+  const shown: Expression | undefined =
+    mode === "row" ? { kind: "row", fields, result } : mode === "exists" ? truth(true) : fields[0];
+  if (shown === undefined) return undefined;
+  const noRow: Expression =
+    mode === "exists" ? truth(false) : { kind: "constant", value: null, result };
+  const own: Expression = having
+    ? { kind: "case", branches: [{ when: having, then: shown }], otherwise: noRow, result }
+    : shown;
+  if (hasSubquery(own) || readsAny(own, (slot) => slot < groups.length)) return undefined;
+  if (groupingCalls.length > 0 || groupingSets !== undefined) return undefined;
   // These have no accumulator to say what they answer over no rows.
   if (aggregates.some((call) => call.fn.orderedSet !== undefined)) return undefined;
   // The join would also compute the groups that no outer row asks for.
@@ -72,13 +82,23 @@ export function groupedShape(
   const rows = correlatedRows(aggregate.input);
   if (rows === undefined || planMentionsOuterRow({ ...aggregate, input: rows.input }))
     return undefined;
-  const valueOfNone = mapColumns(value, ({ slot, expression }) => {
-    const ofNone = aggregates[slot]?.fn.newAccumulator().result(context);
-    return ofNone === undefined
-      ? undefined
-      : { kind: "constant", value: ofNone, result: expression.result };
-  });
-  return { ...rows, aggregates, aggregateColumns: columns, value, valueOfNone };
+  // Django groups by the very column that ties the rows to the outer one.
+  const isKey = (group: Expression) =>
+    rows.keys.some(({ inner }) => sameExpression(group, withoutWidening(inner)));
+  if (!groups.every(isKey)) return undefined;
+  const value = mapColumns(own, ({ slot, expression }) =>
+    expression.kind === "column" ? { ...expression, slot: slot - groups.length } : undefined,
+  );
+  const overNoRows = (): Expression =>
+    mapColumns(value, ({ slot, expression }) => {
+      const ofNone = aggregates[slot]?.fn.newAccumulator().result(context);
+      return ofNone === undefined
+        ? undefined
+        : { kind: "constant", value: ofNone, result: expression.result };
+    });
+  const valueOfNone = groups.length === 0 ? overNoRows() : noRow;
+  const aggregateColumns = columns.slice(groups.length);
+  return { ...rows, aggregates, aggregateColumns, value, valueOfNone };
 }
 
 function truth(value: boolean): Expression {

@@ -31,7 +31,7 @@ export function firstRowOfEach(
 ): CorrelatedRows | undefined {
   const keyed = isMovable(plan) ? aboveLimit(plan) : undefined;
   if (keyed === undefined) return undefined;
-  const { input, source } = keyed;
+  const { source } = keyed;
   const scan = source.input.kind === "filter" ? source.input.input : source.input;
   const tableRows = scan.kind === "scan" ? estimator.tableRows(scan.table) : undefined;
   if (tableRows === undefined) return undefined;
@@ -39,6 +39,17 @@ export function firstRowOfEach(
   const whole =
     tableRows * cost.wholeRow + estimator.rows(source.input) * (cost.sorted + cost.kept);
   if (2 * whole > outerRows * cost.search) return undefined;
+  return withOwnKeys(keyed);
+}
+
+/** The same for a subquery that only picks and projects rows, at any cost. */
+export function allRowsOfEach(plan: QueryPlan): CorrelatedRows | undefined {
+  const keyed = isMovable(plan) ? allRows(plan) : undefined;
+  return keyed && withOwnKeys(keyed);
+}
+
+function withOwnKeys(keyed: KeyedRows): CorrelatedRows {
+  const { input, source } = keyed;
   const slots = keySlots(keyed);
   const keys = source.keys.map((key, at) => ({ ...key, inner: slots[at] ?? key.inner }));
   return { keys, input: shiftOuterPlan(input, -1) };

@@ -1,5 +1,6 @@
 import type { Steps } from "#base/steps.ts";
 import type { Subquery } from "#sql/bind/expression.ts";
+import { inputsOf } from "#sql/bind/plan-walk.ts";
 import type { QueryPlan } from "#sql/bind/query-plan.ts";
 import type { EvalContext } from "#sql/types/function.ts";
 import { boundsFromJoins } from "./bounds-from-joins.ts";
@@ -27,6 +28,7 @@ import { postponeSubqueries } from "./postpone-subqueries.ts";
 import { postponeVolatile } from "./postpone-volatile.ts";
 import { pruneColumns } from "./prune-columns.ts";
 import { pushFilters } from "./push-filters.ts";
+import { markRepeatedSearches } from "./repeated-searches.ts";
 import { requireLockable } from "./require-lockable.ts";
 import { usedByCaller } from "./row-use.ts";
 import { spareRepeats } from "./spare-repeats.ts";
@@ -47,12 +49,18 @@ export interface OptimiserContext extends EstimatorContext {
   readonly onLongCall?: (() => void) | undefined;
 }
 
+interface LevelContext extends OptimiserContext {
+  /** The statement changes or locks rows. It would conflict with all writers of a table that it reads whole. */
+  readonly isWriting: boolean;
+}
+
 /** Rewrites a bound plan into one that gives the same rows sooner. The plan itself is not changed. A step is one pass over one query level. */
 export function* optimiseInSteps(plan: QueryPlan, context: OptimiserContext): Steps<QueryPlan> {
   const estimator = new RowEstimator(context);
   const folded = yield* foldInSteps(plan, context.evalContext, context.onLongCall);
   yield;
-  return yield* optimiseLevel(yield* inlineCtes(folded), estimator, new Map(), context);
+  const level = { isWriting: changesOrLocks(folded), ...context };
+  return yield* optimiseLevel(yield* inlineCtes(folded), estimator, new Map(), level);
 }
 
 /** One query level; the plans of its subqueries are levels of their own. */
@@ -60,12 +68,14 @@ function* optimiseLevel(
   plan: QueryPlan,
   estimator: RowEstimator,
   ctes: CteEstimates,
-  context: OptimiserContext,
+  context: LevelContext,
   wantsOneRow = false,
 ): Steps<QueryPlan> {
   const paths = { wantsOneRow, readsAll: context.readsAll, ...context.listeners };
   const use = usedByCaller(wantsOneRow);
   const withPaths = (input: QueryPlan): QueryPlan => choosePaths(input, estimator, paths);
+  const withKeptRows = (input: QueryPlan): QueryPlan =>
+    context.isWriting ? input : markRepeatedSearches(input, estimator);
   const passes: readonly ((input: QueryPlan) => QueryPlan)[] = [
     // The logical plan: fewer and simpler nodes with the same rows.
     (input) => inlineLaterals(dropIdleSorts(input)),
@@ -83,7 +93,7 @@ function* optimiseLevel(
     withPaths,
     mergeProjects,
     (input) => dropImplied(elideSorts(minMaxByIndex(input))),
-    (input) => subqueriesLast(oneTimeFilters(input)),
+    (input) => withKeptRows(subqueriesLast(oneTimeFilters(input))),
   ];
   let physical = plan;
   for (const pass of passes) {
@@ -109,6 +119,10 @@ function* optimiseLevel(
     physical,
     (subquery) => planned.get(subqueries[next++] ?? subquery) ?? subquery.plan,
   );
+}
+
+function changesOrLocks(plan: QueryPlan): boolean {
+  return plan.kind === "modify" || plan.kind === "lockRows" || inputsOf(plan).some(changesOrLocks);
 }
 
 function lockable(plan: QueryPlan): QueryPlan {

@@ -54,9 +54,20 @@ const aggregate = fc
       "sum(60 / s.day)",
     ),
     tie,
-    fc.constantFrom("", "", "HAVING count(*) > 1"),
+    fc.constantFrom(
+      "",
+      "",
+      "HAVING count(*) > 1",
+      "HAVING count(*) < b.day",
+      "GROUP BY buyer",
+      "GROUP BY buyer HAVING count(*) = 1",
+    ),
   )
-  .map(([of, on, having]) => `SELECT ${of} AS v, min(state) FROM sales s WHERE ${on} ${having}`);
+  .map(([of, on, having]) => `SELECT ${of} AS v FROM sales s WHERE ${on} ${having}`);
+/** PostgreSQL joins these itself, and would then fail for the sale without a buyer. */
+const plain = fc
+  .tuple(fc.constantFrom("s.day", "coalesce(s.day, 7)", "s.day + b.day"), tie)
+  .map(([of, on]) => `SELECT ${of} AS v FROM sales s WHERE ${on}`);
 const digest = "count(*), count(v), sum(v::bigint * (b.id % 97))";
 const query = fc.oneof(
   first.map((one) => `SELECT ${digest} FROM (SELECT id, (${one}) v FROM buyers b) b`),
@@ -66,7 +77,9 @@ const query = fc.oneof(
     (one) =>
       `WITH done AS (UPDATE buyers b SET name = (${one}) RETURNING id, name::int v) SELECT ${digest} FROM done b`,
   ),
-  ...[first, aggregate].map((side) =>
+  aggregate.map((one) => `SELECT ${digest} FROM (SELECT id, (${one}) v FROM buyers b) b`),
+  aggregate.map((one) => `SELECT count(*), sum(id) FROM buyers b WHERE id = 1 OR EXISTS (${one})`),
+  ...[first, aggregate, plain].map((side) =>
     fc
       .tuple(
         fc.constantFrom("LEFT JOIN", "JOIN"),

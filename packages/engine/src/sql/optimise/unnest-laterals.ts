@@ -8,14 +8,14 @@ import type { EvalContext } from "#sql/types/function.ts";
 import { conjunctsOf } from "./conjuncts.ts";
 import { groupedShape, reachesMost } from "./correlated-rows.ts";
 import type { RowEstimator } from "./estimate-rows.ts";
-import { firstRowOfEach } from "./first-row-of-each.ts";
+import { allRowsOfEach, firstRowOfEach } from "./first-row-of-each.ts";
 import { groupsOf, joinByKeys, moved } from "./join-for-subquery.ts";
 import { pushFilters } from "./push-filters.ts";
 import { manyRowsMin } from "./read-cost.ts";
 import { areNeededOfAll, usedBelow, type RowUse } from "./row-use.ts";
 
 /**
- * Makes a plain join of a lateral one that aggregates its rows or takes the first of them, where it would run for many left rows. The
+ * Makes a plain join of a lateral one that takes all its rows, the first one or aggregates, where it would run for many left rows. The
  * conditions of those have to be in their scans by now.
  */
 export function unnestLaterals(
@@ -35,9 +35,7 @@ export function unnestLaterals(
   const leftRows = estimator.rows(left);
   if (leftRows < manyRowsMin) return join;
   return (
-    withGroups(join, leftRows, estimator, context) ??
-    withFirstRows(join, leftRows, estimator) ??
-    join
+    withGroups(join, leftRows, estimator, context) ?? withRows(join, leftRows, estimator) ?? join
   );
 }
 
@@ -60,12 +58,12 @@ function withGroups(
   return { kind: "project", input, expressions: [...left.columns.map(slotOf), ...values], columns };
 }
 
-function withFirstRows(
+function withRows(
   { type, left, right, columns }: JoinPlan,
   leftRows: number,
   estimator: RowEstimator,
 ): QueryPlan | undefined {
-  const rows = firstRowOfEach(right, leftRows, estimator);
+  const rows = allRowsOfEach(right) ?? firstRowOfEach(right, leftRows, estimator);
   const joined = rows && joinByKeys(left, rows);
   if (joined === undefined) return undefined;
   const input = { ...joined.plan, type, right: pushFilters(joined.plan.right) };

@@ -1,4 +1,5 @@
-import { beforeAll, expect, test } from "vitest";
+import { beforeAll, expect, test, vi } from "vitest";
+import { ScanOperator } from "#sql/execute/scan-operator.ts";
 import { MemoryKv } from "#testing/memory-kv.ts";
 import { simRuntime } from "#runtime/sim/sim-runtime.ts";
 import { runText, showResult, SqlClient } from "#testing/sql-client.ts";
@@ -102,3 +103,33 @@ test("rows for which there is no memory are scanned to the end", async () => {
     `Removed by Filter: ${150 * 1_499}`,
   );
 });
+
+test.each([
+  ["(author)", "author = g", "", true],
+  ["(author)", "author = g::bigint AND id % 2 = 0", "ORDER BY author DESC, id DESC LIMIT 2", true],
+  ["(kind, author)", "kind = 'k1' AND author = g", "", true],
+  ["(author, day)", "author = g", "ORDER BY day DESC", true],
+  ["(author, kind)", "author = g", "ORDER BY kind LIMIT 2", false],
+  ["(author) WHERE id > 9", "author = g AND id > 9", "", false],
+])(
+  "thousands of searches of %s for %s %s give way to a hash table: %s",
+  async (index, tie, order, isKept) => {
+    const found = (table: string) =>
+      `SELECT md5(string_agg(ARRAY(SELECT (id, day) FROM ${table} WHERE ${tie} ${order})::text, '')) FROM (
+        SELECT g::int FROM generate_series(1, 2600) g OFFSET 0) s`;
+    // Without statistics, the twin is always searched.
+    for (const table of ["notes", "twin"]) {
+      await query(`DROP TABLE IF EXISTS ${table};
+        CREATE TABLE ${table} (id int PRIMARY KEY, author int, kind text, day int);
+        INSERT INTO ${table} SELECT g, nullif(g * 7 % 900 + 1800, 2500), 'k' || g % 2, g % 11 FROM generate_series(1, 3000) g;
+        CREATE INDEX ON ${table} ${index}`);
+    }
+    await query("ANALYZE notes");
+    const searches = vi.spyOn(ScanOperator.prototype, "runShort");
+    const rows = await query(found("notes"));
+    expect(searches.mock.calls.length < 2_100).toBe(isKept);
+    searches.mockRestore();
+    expect(rows).toMatch(/^[0-9a-f]{32}$/m);
+    expect(rows).toBe(await query(found("twin")));
+  },
+);
