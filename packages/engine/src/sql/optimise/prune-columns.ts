@@ -164,7 +164,7 @@ function prune(plan: QueryPlan, needed: ReadonlySet<number>, reads: CteReads): P
   }
 }
 
-/** A query is kept for its reads with nulls in the columns that none of them needs. Those in subqueries are pruned later, and may need all. */
+/** A query is kept for its reads with nulls in the stored columns that none of them needs. Those in subqueries are pruned later, and may need all. */
 function pruneWith(plan: WithPlan, needed: ReadonlySet<number>, reads: CteReads): Pruned {
   for (const { id } of plan.ctes) reads.set(id, []);
   const body = prune(plan.body, needed, reads);
@@ -188,9 +188,11 @@ function pruneWith(plan: WithPlan, needed: ReadonlySet<number>, reads: CteReads)
   };
 }
 
-function withNulls(plan: QueryPlan, needed: ReadonlySet<number>, reads: CteReads): QueryPlan {
-  const { plan: input, places } = prune(plan, needed, reads);
+/** As in PostgreSQL, what the query computes is computed and may fail, whether or not it is read. */
+function withNulls(plan: QueryPlan, read: ReadonlySet<number>, reads: CteReads): QueryPlan {
   const { columns } = plan;
+  const needed = new Set(columns.keys().filter((slot) => read.has(slot) || !isStored(plan, slot)));
+  const { plan: input, places } = prune(plan, needed, reads);
   if (input.columns.length === columns.length) return input;
   const expressions = columns.map((column, slot): Expression =>
     needed.has(slot)
@@ -198,6 +200,26 @@ function withNulls(plan: QueryPlan, needed: ReadonlySet<number>, reads: CteReads
       : { kind: "constant", value: null, result: typeOfColumn(column) },
   );
   return { kind: "project", input, expressions, columns };
+}
+
+/** Whether the slot has a column of a table as it is. */
+function isStored(plan: QueryPlan, slot: number): boolean {
+  switch (plan.kind) {
+    case "project": {
+      const source = plan.expressions[slot];
+      return source?.kind === "column" && isStored(plan.input, source.slot);
+    }
+    case "filter":
+    case "sort":
+    case "limit":
+      return isStored(plan.input, slot);
+    case "join": {
+      const width = plan.left.columns.length;
+      return slot < width ? isStored(plan.left, slot) : isStored(plan.right, slot - width);
+    }
+    default:
+      return plan.kind === "scan";
+  }
 }
 
 /** The target's row stays whole, and so in its slots. Of the columns of FROM or USING behind it, those that are read stay. */

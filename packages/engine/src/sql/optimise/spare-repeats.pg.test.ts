@@ -100,6 +100,7 @@ const withQueries = [
   "WITH RECURSIVE q AS MATERIALIZED (SELECT slug FROM p), p AS (TABLE posts) SELECT max(slug), (SELECT 1) FROM q UNION ALL SELECT '', max(id) FROM p",
   "WITH RECURSIVE p AS MATERIALIZED (TABLE posts), r AS (SELECT 2 n UNION SELECT day FROM r JOIN p ON id = n) SELECT count(*) FROM r, p WHERE p.id = 1",
   "WITH p AS MATERIALIZED (SELECT DISTINCT day, id % 2 FROM posts) SELECT count(*) FROM p",
+  "WITH p AS MATERIALIZED (SELECT * FROM (SELECT id, 1 / day FROM posts) d) SELECT count(*) FROM p",
   "CREATE SEQUENCE drawn",
   "WITH p AS (SELECT nextval('drawn'), * FROM posts) SELECT sum(day) FROM p",
   "SELECT last_value FROM drawn",
