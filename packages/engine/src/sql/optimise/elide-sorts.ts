@@ -43,16 +43,16 @@ function elideUnderLimit(limit: LimitPlan): QueryPlan {
     count: rowsTaken({ ...limit, tieKeys: undefined }),
     mayTakeMore: limit.tieKeys !== undefined,
   };
-  return { ...limit, input: withTies(elideForFirstRows(limit.input, taken), limit) };
+  return { ...limit, input: withTies(elideForFirstRows(limit.input, taken), limit, taken) };
 }
 
 /** The input of a limit WITH TIES, whose sort is told of it. */
-function withTies(plan: QueryPlan, limit: LimitPlan): QueryPlan {
+function withTies(plan: QueryPlan, limit: LimitPlan, taken: Taken): QueryPlan {
   if (limit.tieKeys === undefined) return plan;
-  if (plan.kind === "project") return { ...plan, input: withTies(plan.input, limit) };
+  if (plan.kind === "project") return { ...plan, input: withTies(plan.input, limit, taken) };
   const isOwn = plan.kind === "sort" && plan.keys.length === limit.tieKeys.length;
   if (!isOwn || (plan.presortedCount ?? plan.limitHint) !== undefined) return plan;
-  return { ...plan, limitHint: rowsTaken({ ...limit, tieKeys: undefined }), keepsTies: true };
+  return { ...plan, limitHint: taken.count, keepsTies: true };
 }
 
 function elideForFirstRows(plan: QueryPlan, taken: Taken): QueryPlan {

@@ -16,7 +16,7 @@ import { failsOften, hasSubquery } from "./expression-facts.ts";
 import { cost } from "./read-cost.ts";
 import { shiftOuterPlan } from "./shift-outer.ts";
 
-/** The subquery's columns and then its keys, with one row at most for each value of those. */
+/** The subquery's columns and then its keys, for all outer rows at once. */
 interface KeyedRows {
   readonly input: QueryPlan;
   /** All rows of the table that the subquery may find. */

@@ -7,9 +7,8 @@ import { indexOf } from "./estimate-keys.ts";
 import type { RowEstimator } from "./estimate-rows.ts";
 import { hasPlainSearches } from "./index-order.ts";
 import { cost, manyRowsMin, readCost } from "./read-cost.ts";
+import { keptRowsMax } from "./wide-joins.ts";
 
-/** As for the hash join that takes over from searches. */
-const keptRowsMax = 500_000;
 /** Longer searches are few, and may go by columns. */
 const searchedRowsMax = 64;
 

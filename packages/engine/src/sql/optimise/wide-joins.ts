@@ -21,7 +21,7 @@ const earlyStopFactor = 10;
 const guessedGainMin = 8;
 
 /** Searches need no memory. What takes their place should need no files. */
-const keptRowsMax = 500_000;
+export const keptRowsMax = 500_000;
 
 /** Each such join takes several times the stack of a plain one. */
 const depthMax = 32;
