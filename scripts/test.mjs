@@ -194,6 +194,8 @@ const [chromium] = await Promise.all([
 // Node.js reads these certificates at every start, which triples the time of a bare one. Tests start hundreds of processes, and
 // only the step "package" leaves the machine.
 if (!isWanted("package")) delete process.env.NODE_EXTRA_CA_CERTS;
+// Nor need each of them parse its program again.
+process.env.NODE_COMPILE_CACHE ??= join(root, "node_modules/.cache/node");
 mkdirSync(reports, { recursive: true });
 const startedAtMs = Date.now();
 for (const lanes of stages) {

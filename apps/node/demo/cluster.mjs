@@ -191,6 +191,8 @@ async function startNode(node, all, isFounder) {
 function environmentOf(node, all, isFounder) {
   const others = all.filter((other) => other !== node);
   return {
+    // The three nodes and their agents share one, since they run the same programs.
+    NODE_COMPILE_CACHE: join(folder, "code-cache"),
     ...env,
     HOLO_FUSION_NODE_ID: node.id,
     HOLO_FUSION_PG_HOST: host.pg,
@@ -347,7 +349,7 @@ async function stopNodes(all = nodes()) {
 
 /** Deletes what the cluster wrote, and nothing else that may lie in CLUSTER_DIR. */
 function deleteFiles() {
-  for (const part of ["data", "logs", "pids", "agents"]) {
+  for (const part of ["data", "logs", "pids", "agents", "code-cache"]) {
     rmSync(join(folder, part), { recursive: true, force: true });
   }
 }

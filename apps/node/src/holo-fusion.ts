@@ -1,4 +1,5 @@
 import { setMaxListeners } from "node:events";
+import { flushCompileCache } from "node:module";
 import { setFlagsFromString } from "node:v8";
 import { main } from "@holo-fusion/engine/node/main";
 import { ownRelease } from "./own-release.ts";
@@ -21,6 +22,9 @@ setFlagsFromString("--invocation-count-for-turbofan=700");
 
 // What a node writes is for its own user, as PostgreSQL has it.
 process.umask(0o077);
+
+// Node.js would fill NODE_COMPILE_CACHE only at the exit, but the start after a crash is the one that somebody waits for.
+flushCompileCache();
 
 await main({
   arguments: process.argv.slice(2),

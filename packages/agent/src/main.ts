@@ -80,7 +80,7 @@ async function run(program: AgentProgram, options: AgentOptions): Promise<void> 
     return {
       file: process.execPath,
       arguments: [...nodeJsArguments, file, ...nodeArguments],
-      environment: nodeEnvironment(program.environment),
+      environment: nodeEnvironment(program.environment, releases.codeCacheFolder),
     };
   };
   const launcher = new ShellLauncher(folder, nodeProgram, options.pidFile);

@@ -1,10 +1,12 @@
 import { expect, test } from "vitest";
 import { nodeEnvironment } from "./process-settings.ts";
 
-test("a node gets large pages, unless its environment says otherwise", () => {
-  expect(nodeEnvironment({ HOLO_FUSION_NODE_ID: "1" })).toEqual({
+test("a node gets large pages and a cache of its code, unless its environment says otherwise", () => {
+  expect(nodeEnvironment({ HOLO_FUSION_NODE_ID: "1" }, "/agent/code-cache")).toEqual({
+    NODE_COMPILE_CACHE: "/agent/code-cache",
     GLIBC_TUNABLES: expect.stringContaining("glibc.malloc.hugetlb=1"),
     HOLO_FUSION_NODE_ID: "1",
   });
-  expect(nodeEnvironment({ GLIBC_TUNABLES: "" })).toEqual({ GLIBC_TUNABLES: "" });
+  const own = { GLIBC_TUNABLES: "", NODE_COMPILE_CACHE: "/elsewhere" };
+  expect(nodeEnvironment(own, "/agent/code-cache")).toEqual(own);
 });

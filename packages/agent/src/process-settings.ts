@@ -22,7 +22,10 @@ const memoryTunables = [
   `glibc.malloc.trim_threshold=${64 * 2 ** 20}`,
 ].join(":");
 
-/** The node's environment: the agent's, with glibc's settings unless it has some. Other C libraries do not read them. */
-export function nodeEnvironment(environment: Environment): Environment {
-  return { GLIBC_TUNABLES: memoryTunables, ...environment };
+/**
+ * The node's environment: the agent's, with glibc's settings and a folder for compiled code unless it has its own. Other C libraries
+ * do not read those settings.
+ */
+export function nodeEnvironment(environment: Environment, codeCacheFolder: string): Environment {
+  return { GLIBC_TUNABLES: memoryTunables, NODE_COMPILE_CACHE: codeCacheFolder, ...environment };
 }

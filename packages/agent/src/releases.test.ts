@@ -1,6 +1,6 @@
 import { execFileSync } from "node:child_process";
 import { generateKeyPairSync } from "node:crypto";
-import { createReadStream } from "node:fs";
+import { createReadStream, existsSync } from "node:fs";
 import {
   appendFile,
   mkdir,
@@ -91,7 +91,9 @@ test("a release is installed, made current, left again and forgotten", async () 
   await next.swap("1.4.0");
   expect(await realpath((await next.currentFolder()) ?? "")).toBe(await realpath(own.folder));
   await next.swap("1.5.0");
+  await mkdir(join(next.codeCacheFolder, "of-v8"), { recursive: true });
   await next.forget("1.4.0");
+  expect(existsSync(next.codeCacheFolder)).toBe(false);
   await expect(next.swap("1.4.0")).rejects.toThrow("1.4.0 is not installed");
 });
 

@@ -24,6 +24,8 @@ export interface OwnRelease {
 const unfinished = ".incoming-";
 
 export class Releases {
+  /** Where Node.js keeps what it has compiled of the releases, so that a node's next start need not parse its program. */
+  readonly codeCacheFolder: string;
   readonly #folder: string;
   readonly #own: OwnRelease;
   readonly #trustedKeys: readonly KeyObject[];
@@ -34,6 +36,7 @@ export class Releases {
     folder: string,
     options: { readonly own: OwnRelease; readonly trustedKeys: readonly KeyObject[] },
   ) {
+    this.codeCacheFolder = join(folder, "code-cache");
     this.#folder = folder;
     this.#own = options.own;
     this.#trustedKeys = options.trustedKeys;
@@ -144,6 +147,8 @@ export class Releases {
       if (!(await this.#versions()).includes(version)) return;
       await rm(this.#path(version), { recursive: true });
       this.#checks.delete(version);
+      // Its files do not say whose they are, and the next start makes those that it needs again.
+      await rm(this.codeCacheFolder, { recursive: true, force: true });
     });
   }
 
