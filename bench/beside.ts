@@ -1,6 +1,7 @@
 import { parseArgs } from "node:util";
 import { chosenWorks } from "./chosen-works.ts";
 import { clients, restart, works, type Line, type Work } from "./beside-works.ts";
+import { wasInterrupted } from "./interruption.ts";
 import { grouped, meansOf, median, table } from "./statistics.ts";
 import { calm, startHoloFusion, startPostgres, type HoloCluster, type Target } from "./targets.ts";
 
@@ -152,6 +153,7 @@ export async function beside(args: readonly string[]): Promise<number> {
           process.stderr.write(`${cellsOf(result).join(" | ")}\n`);
         }
       } catch (error) {
+        if (wasInterrupted()) throw error;
         hasFailed = true;
         process.stderr.write(
           `${work.name} failed: ${error instanceof Error ? error.message : String(error)}\n`,
