@@ -57,6 +57,21 @@ const pages: Readonly<Record<string, (number: number) => pg.QueryConfig>> = {
     text: "SELECT * FROM tasks WHERE token = md5($1)::uuid",
     values: [number],
   }),
+  "the last 20 rows by a column that is mostly null": () => ({
+    name: "closed",
+    text: "SELECT * FROM tasks WHERE closed_at IS NOT NULL ORDER BY closed_at DESC LIMIT 20",
+  }),
+  "the rows of a day, by a cast": (number) => ({
+    name: "day",
+    text: "SELECT * FROM tasks WHERE closed_at::date = date '2026-01-01' + $1::int",
+    values: [number % 70],
+  }),
+  "a row, or those with the keys of a subquery": (number) => ({
+    name: "shared",
+    text: `SELECT * FROM tasks WHERE id = $1
+      OR revision IN (SELECT id FROM projects WHERE id = ANY ($2))`,
+    values: [number, [0, 1, 2].map((at) => (number + at) % projectCount)],
+  }),
 };
 
 /** In the order of the figures of `pagesMs`. */
@@ -68,15 +83,17 @@ export async function seedTasks(target: Target): Promise<void> {
       "DROP TABLE IF EXISTS tasks, projects",
       "CREATE TABLE projects (id int PRIMARY KEY, name text)",
       `CREATE TABLE tasks (id int PRIMARY KEY, tenant int, project int, title text, state text, due int,
-        revision int, token uuid, budget numeric(12, 2), created_at timestamptz)`,
+        revision int, token uuid, budget numeric(12, 2), created_at timestamptz, closed_at timestamptz)`,
       "CREATE INDEX ON tasks (tenant, created_at DESC)",
       "CREATE INDEX ON tasks (revision)",
+      "CREATE INDEX ON tasks (closed_at)",
       "CREATE INDEX ON tasks (state, token)",
       "CREATE INDEX ON tasks (due) WHERE state = 'open'",
       `INSERT INTO projects SELECT g, 'project ' || g FROM generate_series(0, ${projectCount - 1}) g`,
       `INSERT INTO tasks SELECT g, g % ${tenantCount}, g % ${projectCount}, 'the task with the number ' || g,
          CASE WHEN g % 7 = 0 THEN 'open' ELSE 'done' END, g % 400, g * 7919 % ${taskCount}, md5(g::text)::uuid,
-         g / 7.0, timestamptz '2026-01-01' + g * interval '61.5 s'
+         g / 7.0, timestamptz '2026-01-01' + g * interval '61.5 s',
+         CASE WHEN g % 50 = 0 THEN timestamptz '2026-01-02' + g * interval '61.5 s' END
        FROM generate_series(1, ${taskCount}) g`,
       "VACUUM ANALYZE tasks, projects",
     ]) {

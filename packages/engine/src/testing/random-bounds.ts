@@ -44,6 +44,57 @@ export function boundQueries(seed: number, count: number): readonly string[] {
   return Array.from({ length: count }, () => randomQuery(random));
 }
 
+/** The same where an integer is compared with a fraction. */
+export function fractionQueries(seed: number, count: number): readonly string[] {
+  const random = new SimRandom(seed);
+  const values = [
+    ...int8,
+    "0.5",
+    "-0.5",
+    "1.00000000000000000001",
+    "32767.5",
+    "1e30",
+    "-Infinity",
+    "NaN",
+  ];
+  return Array.from({ length: count }, () => {
+    const value = literal(values, random.pick(["numeric", "float8"]), random);
+    const table = `of_${random.pick(["int2", "int4", "int8", "int8"])}`;
+    return `SELECT id FROM ${table} WHERE k ${random.pick(operators)} ${value}`;
+  });
+}
+
+/** The same where a date is made of `k`, or it is truncated or moved to a zone. */
+export function coarseQueries(seed: number, count: number): readonly string[] {
+  const random = new SimRandom(seed);
+  const zone = () => random.pick(["Pacific/Apia", "America/New_York", "Asia/Manila", "UTC+100"]);
+  const unit = () => random.pick(["second", "hour", "day", "day", "week", "month", "year"]);
+  const coarser = (time: string): string =>
+    random.pick([
+      `(${time})::date`,
+      `date(${time})`,
+      `date_trunc('${unit()}', ${time})`,
+      `(${time} AT TIME ZONE '${zone()}')`,
+    ]);
+  return Array.from({ length: count }, () => {
+    const type = random.pick(["timestamp", "timestamptz"]);
+    const shape = random.chance(0.3) ? coarser(coarser("%")) : coarser("%");
+    // Most values are ones that some row has.
+    const value = (): string =>
+      random.chance(0.7)
+        ? shape.replace("%", literal(moments, type, random))
+        : literal(days, random.pick(["date", "timestamp", "timestamptz"]), random);
+    const [coarse, operator] = [shape.replace("%", "k"), random.pick(["=", ...operators])];
+    const condition = random.pick([
+      `${coarse} ${operator} ${value()}`,
+      `${value()} ${operator} ${coarse}`,
+      `${coarse} BETWEEN ${value()} AND ${value()}`,
+      `${coarse} ${operator} ${value()} OR ${coarser("k")} ${operator} ${value()}`,
+    ]);
+    return `SELECT id FROM of_${type} WHERE ${condition}`;
+  });
+}
+
 function randomQuery(random: SimRandom): string {
   const family = Object.entries(random.pick([...families, ...families.slice(2)]));
   const [columnType] = random.pick(family);

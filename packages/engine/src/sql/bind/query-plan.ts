@@ -81,6 +81,8 @@ export interface KeyConstraint {
   readonly anyOf?: Expression | undefined;
   /** The column after the equalities, or points, is null. No bounds and no `anyOf` go with it. */
   readonly isNull?: true;
+  /** The same for one that is not null. */
+  readonly isNotNull?: true;
   /** The keys of any of these, which may overlap and have no alternatives of their own. Nothing else goes with it, and the index has no buckets. */
   readonly alternatives?: readonly KeyConstraint[] | undefined;
   /** What the rows must all satisfy. They may be too many: the scan's filter has the conditions, too. */

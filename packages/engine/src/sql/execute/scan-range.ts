@@ -66,6 +66,7 @@ export class RangeMaker {
   readonly #anyOf: Compiled | undefined;
   /** The column after the equalities is null. */
   readonly #isNull: boolean;
+  readonly #isNotNull: boolean;
   /** One for each of the constraint's `alternatives`. */
   readonly #parts: readonly (() => RangeMaker)[] | undefined;
   readonly #writer: KeyWriter;
@@ -96,6 +97,7 @@ export class RangeMaker {
     this.#width = points[0]?.length ?? 0;
     this.#anyOf = constraint?.anyOf === undefined ? undefined : compile(constraint.anyOf);
     this.#isNull = constraint?.isNull === true;
+    this.#isNotNull = constraint?.isNotNull === true;
     this.#lower = bound(constraint?.lower);
     this.#upper = bound(constraint?.upper);
     this.#further = (constraint?.further ?? []).map((one) => ({
@@ -347,6 +349,12 @@ export class RangeMaker {
   ): Span | undefined {
     if (this.#isNull) return prefixSpan(this.#write(start, [...equalities, null]).finish());
     const prefix = this.#write(start, equalities).finish();
+    if (this.#isNotNull) {
+      return {
+        start: Buffer.from([...prefix, firstValueByte]),
+        end: Buffer.from([...prefix, nullMarker]),
+      };
+    }
     const isBackwards = this.#codec.isDescending(equalities.length);
     const [first, last] = isBackwards ? [upper, lower] : [lower, upper];
     const [firstBound, lastBound] = isBackwards

@@ -12,6 +12,7 @@ import {
 import { conjunctsOf } from "./conjuncts.ts";
 import { isByWholeKeys } from "./estimate-keys.ts";
 import type { RowEstimator } from "./estimate-rows.ts";
+import { asksForValues, withoutNullKeys } from "./null-keys.ts";
 import { cost, manyRowsMin, readCost, type ReadCost } from "./read-cost.ts";
 import { skipScans } from "./skip-scan.ts";
 import { splitAlternatives, splitByIndexes } from "./split-alternatives.ts";
@@ -88,6 +89,11 @@ function choose(scan: ScanPlan, estimator: RowEstimator, demand: Demand): QueryP
   const usable = [...matches, ...matches.flatMap((match) => withNullSearch(scan, match) ?? [])]
     .filter(({ constraint, index }) => constraint !== undefined || index.predicate !== undefined)
     .map((match) => useIndex(scan, match));
+  // `failed_at IS NOT NULL` may hold for few rows.
+  for (const match of asksForValues(scan) ? matches : []) {
+    const narrowed = withoutNullKeys(useIndex(scan, match));
+    if (narrowed.constraint?.isNotNull === true) usable.push(narrowed);
+  }
   if (ranked.constraint?.terms !== undefined) {
     const isShort = (one: ScanPlan): boolean => {
       const read = readCost(one, estimator);

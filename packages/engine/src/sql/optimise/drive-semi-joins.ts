@@ -4,7 +4,9 @@ import { mapInputs } from "#sql/bind/plan-walk.ts";
 import type { JoinPlan, OutputColumn, QueryPlan } from "#sql/bind/query-plan.ts";
 import { outputColumn, typeOfColumn } from "#sql/bind/type-ref.ts";
 import { isVolatile } from "#sql/bind/volatility.ts";
+import { isMadeWhole } from "./carry-conditions.ts";
 import { allOf, conjunctsOf } from "./conjuncts.ts";
+import { readsLargeTable } from "./driven-joins.ts";
 import type { RowEstimator } from "./estimate-rows.ts";
 import { failsOften, readsAny } from "./expression-facts.ts";
 import { joinKey } from "./join-keys.ts";
@@ -48,6 +50,9 @@ function driven(
 
 function hasLargeTable(plan: QueryPlan, estimator: RowEstimator): boolean {
   if (plan.kind === "scan") return (estimator.tableRows(plan.table) ?? 0) >= manyRowsMin;
+  // A view may be run for each key.
+  if (plan.kind === "project") return hasLargeTable(plan.input, estimator);
+  if (isMadeWhole(plan)) return readsLargeTable(plan, estimator);
   if (plan.kind !== "join" || plan.isLateral) return false;
   // A left join may wait for the inner ones around it.
   if (plan.type === "left") return hasLargeTable(plan.left, estimator);

@@ -1,7 +1,7 @@
 import type { Expression, SortKey } from "#sql/bind/expression.ts";
 import { sameExpression } from "#sql/bind/expression-walk.ts";
 import { mapInputs } from "#sql/bind/plan-walk.ts";
-import type { LimitPlan, ProjectPlan, QueryPlan } from "#sql/bind/query-plan.ts";
+import type { JoinPlan, LimitPlan, ProjectPlan, QueryPlan } from "#sql/bind/query-plan.ts";
 import { isVolatile } from "#sql/bind/volatility.ts";
 import { givesRowsEarly, windowOrder } from "#sql/bind/window-reach.ts";
 import { hasSubquery } from "./expression-facts.ts";
@@ -93,10 +93,18 @@ function hintScan(plan: QueryPlan, count: Expression): QueryPlan {
   ) {
     return { ...plan, input: hintScan(plan.input, count) };
   }
-  if (plan.kind === "join" && plan.algorithm === "lookup") {
+  if (plan.kind === "join" && (plan.algorithm === "lookup" || probesRowByRow(plan))) {
     return { ...plan, left: hintScan(plan.left, count) };
   }
   return plan.kind === "scan" ? { ...plan, limitHint: count } : plan;
+}
+
+/** A hash join whose left rows come from a secondary index. Those of a whole table would lose their columns by a hint. */
+function probesRowByRow({ algorithm, keepsOrder, left }: JoinPlan): boolean {
+  if (algorithm !== "hash" || keepsOrder !== true) return false;
+  const input = left.kind === "project" ? left.input : left;
+  if (input.kind === "join") return input.algorithm === "lookup" || probesRowByRow(input);
+  return input.kind === "scan" && input.indexId !== input.table.primaryIndex.id;
 }
 
 /**

@@ -169,10 +169,10 @@ function estimateFrom(
     const items = knownItems(anyOf, run);
     isKnown &&= items !== undefined && next !== undefined;
     share *= next === undefined ? guessAt(fixed) * itemCount(anyOf, run) : itemsShare(items, next);
-  } else if (constraint.isNull === true) {
-    const shares = sharesOf(columnIds[fixed] ?? 0);
-    isKnown &&= shares !== undefined;
-    share *= shares?.nulls ?? 1;
+  } else if (constraint.isNull ?? constraint.isNotNull) {
+    const nulls = sharesOf(columnIds[fixed] ?? 0)?.nulls;
+    isKnown &&= nulls !== undefined;
+    if (nulls !== undefined) share *= constraint.isNull === true ? nulls : 1 - nulls;
   } else if (lower !== undefined || upper !== undefined) {
     const endsOn = (side: string, bound: KeyBound | undefined) =>
       [bound, ...further.filter((one) => one.side === side && one.place === fixed)].map(endOf);

@@ -8,7 +8,6 @@ import type { Expression } from "#sql/bind/expression.ts";
 import { pushesLeftRow } from "#sql/bind/plan-walk.ts";
 import type {
   FilterPlan,
-  FunctionScanPlan,
   JoinPlan,
   LimitPlan,
   QueryPlan,
@@ -26,10 +25,11 @@ import {
   type KeysEstimate,
   givesBounds,
 } from "./estimate-keys.ts";
+import { functionRows } from "./function-rows.ts";
 import { hasKeyIn } from "./idle-joins.ts";
 import { conditionsBeyond, predicateOf } from "./index-conditions.ts";
 import { joinKey } from "./join-keys.ts";
-import { knownItems, knownValue, type KnownRun } from "./known-values.ts";
+import { knownValue, type KnownRun } from "./known-values.ts";
 import { lastRowNumber } from "./row-counts.ts";
 import { guessedShare, isEquality, selectivity, slotOf } from "./selectivity.ts";
 import { ValueShares } from "./value-shares.ts";
@@ -37,8 +37,6 @@ import { ValueShares } from "./value-shares.ts";
 /** Where nothing is known. */
 const guess = {
   tableRows: 1000,
-  functionRows: 1000,
-  unnestedRows: 100,
   /** For a LIMIT that is a parameter. */
   limitRows: 100,
   /** Ten rounds, each with ten times the rows of the start. */
@@ -176,7 +174,7 @@ export class RowEstimator {
       case "longValues":
         return plan.rows.length;
       case "functionScan":
-        return Math.max(...plan.calls.map((call) => this.#functionRows(call)));
+        return Math.max(...plan.calls.map((call) => functionRows(call, this.#context)));
       case "filter":
         return (
           this.#firstOfPartitions(plan) ??
@@ -458,19 +456,6 @@ export class RowEstimator {
   #statisticsOf(table: TableDescriptor): TableStatistics | undefined {
     const statistics = this.#context.statistics.of(table);
     return statistics?.summary.rowCount === 0 ? undefined : statistics;
-  }
-
-  #functionRows(call: FunctionScanPlan["calls"][number]): number {
-    if (call.fn === undefined) return 1;
-    if (call.fn.name === "generate_series" && call.args.length === 2) {
-      const [start, stop] = call.args.map((arg) => this.count(arg));
-      if (start !== undefined && stop !== undefined) return Math.max(0, stop - start + 1);
-    }
-    const [array] = call.args;
-    if (call.fn.name === "unnest" && array !== undefined) {
-      return knownItems(array, this.#context)?.length ?? guess.unnestedRows;
-    }
-    return guess.functionRows;
   }
 }
 

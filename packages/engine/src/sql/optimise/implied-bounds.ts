@@ -1,13 +1,15 @@
 import type { Call, Expression, Or, RowComparison } from "#sql/bind/expression.ts";
 import { sameExpression } from "#sql/bind/expression-walk.ts";
 import { isVolatile } from "#sql/bind/volatility.ts";
+import { endOfNetwork } from "#sql/types/builtin/inet.ts";
 import { oids } from "#sql/types/builtin-types.ts";
 import type { Datum } from "#sql/types/datum.ts";
 import { conjunctsOf } from "./conjuncts.ts";
+import { sourceOf } from "./converted-columns.ts";
 import { isTooDeepToRepeat, readsOnly } from "./expression-facts.ts";
 import { commuted, isComparison, keyComparison, keyValue } from "./key-comparisons.ts";
 import type { FurtherPart, KeyComparison } from "./key-comparisons.ts";
-import { converted, nearBound, type Side } from "./key-conversions.ts";
+import { asFunction, converted, nearBound, type Side } from "./key-conversions.ts";
 import type { KeyParts } from "./key-parts.ts";
 import { patternTest, prefixRange, type PatternTest } from "./text-prefixes.ts";
 
@@ -99,7 +101,24 @@ function boundsOf(condition: Expression, parts: KeyParts): readonly Bound[] {
 /** `created_at > now()`, where the column has no zone, and `id > $1`, where the parameter is wider than the column. */
 function ofOperator({ fn, args: [left, right] }: Call, parts: KeyParts): readonly Bound[] {
   if (left === undefined || right === undefined) return [];
+  if (fn.name === "<<" || fn.name === "<<=") return ofNetwork(left, right, parts);
+  if (fn.name === ">>" || fn.name === ">>=") return ofNetwork(right, left, parts);
   return ofPair(left, fn.name, right, parts);
+}
+
+/** `address << '10.0.3.0/24'`. */
+function ofNetwork(address: Expression, network: Expression, parts: KeyParts): readonly Bound[] {
+  const columnId = address.result.type.category === "I" ? parts.idOf(address) : undefined;
+  const typeOid = columnId === undefined ? undefined : parts.typeOf(columnId);
+  if (columnId === undefined || typeOid === undefined || !readsOnly(network, () => false))
+    return [];
+  return (["lower", "upper"] as const).map((side) => {
+    const call = converted(network, typeOid, (datum) =>
+      typeof datum === "string" ? endOfNetwork(datum, side === "upper") : null,
+    );
+    const name = side === "lower" ? "network_start" : "network_end";
+    return { columnId, side, value: asFunction(name, call) };
+  });
 }
 
 function ofPattern(test: PatternTest, parts: KeyParts): readonly Bound[] {
@@ -125,9 +144,8 @@ function boundOfPattern(
     return value === null ? undefined : { ...pattern, value };
   }
   if (!hasPrefix) return undefined;
-  const { fn, ...call } = converted(pattern, oids.text, boundOf);
   const name = side === "lower" ? "prefix_start" : "prefix_end";
-  return { ...call, fn: { ...fn, name }, syntax: "function" };
+  return asFunction(name, converted(pattern, oids.text, boundOf));
 }
 
 /** `(a, b) > (1, 2)` has `a >= 1`, and means `a > 1 OR (a = 1 AND b > 2)`. */
@@ -168,13 +186,31 @@ function ofColumn(
   parts: KeyParts,
 ): readonly Bound[] {
   const columnId = parts.idOf(column);
-  const typeOid = columnId === undefined ? undefined : parts.typeOf(columnId);
-  if (columnId === undefined || typeOid === undefined || !readsOnly(other, () => false)) return [];
+  if (columnId === undefined) return ofConverted(column, operator, other, parts);
+  const typeOid = parts.typeOf(columnId);
+  if (typeOid === undefined || !readsOnly(other, () => false)) return [];
   return (sidesOf[operator] ?? []).flatMap((side) => {
     const exact = keyValue(other, parts, columnId);
     const value = exact ?? nearBound(other, typeOid, side);
     const isStrict = exact !== undefined && !operator.endsWith("=");
     return value === undefined ? [] : [{ columnId, side, value, isStrict }];
+  });
+}
+
+/** `created_at::date = '2026-03-01'`. */
+function ofConverted(
+  made: Expression,
+  operator: string,
+  other: Expression,
+  parts: KeyParts,
+): readonly Bound[] {
+  const found = made.kind === "call" ? sourceOf(made) : undefined;
+  if (found === undefined) return [];
+  const { oid } = made.result.type;
+  return (sidesOf[operator] ?? []).flatMap((side) => {
+    const value = other.result.type.oid === oid ? other : nearBound(other, oid, side);
+    const bound = value && found.boundOf(value, side);
+    return bound ? ofColumn(found.source, side === "lower" ? ">=" : "<=", bound, parts) : [];
   });
 }
 

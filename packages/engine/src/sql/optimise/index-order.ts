@@ -1,6 +1,6 @@
 import { once } from "#base/once.ts";
 import { tieBreakerIds } from "#catalog/covered-columns.ts";
-import { hasNoNulls, type IndexDescriptor } from "#catalog/descriptor.ts";
+import type { IndexDescriptor } from "#catalog/descriptor.ts";
 import type { Expression, SortKey } from "#sql/bind/expression.ts";
 import { answersAlone } from "#sql/bind/pinned-columns.ts";
 import { mergedSearchesMax, searchedWidth } from "#sql/bind/query-plan.ts";
@@ -13,6 +13,7 @@ import { indexOf, isByWholeKeys, sharedWidth } from "./estimate-keys.ts";
 import { keyComparison } from "./key-comparisons.ts";
 import { keyParts } from "./key-parts.ts";
 import { isOrdered } from "./match-index.ts";
+import { givesNoNulls, withoutNullKeys } from "./null-keys.ts";
 
 const plainConditionsMax = 32;
 
@@ -37,7 +38,7 @@ export function orderedScan(
   for (const order of isLimited ? [inKeyOrder, merged] : [inKeyOrder]) {
     for (const candidate of candidates) {
       const ordered = order(candidate, keys);
-      if (ordered !== undefined) return ordered;
+      if (ordered !== undefined) return withoutNullKeys(ordered);
     }
   }
   return undefined;
@@ -167,7 +168,8 @@ export function directionOf(
     if (columnId === undefined) return undefined;
     if (fixed.has(columnId)) continue;
     // Every column of a unique index decides the order already.
-    if (next === columnIds.length && unique && !mayRepeat && areAllNotNull(scan, columnIds)) break;
+    const isWhole = next === columnIds.length && unique && !mayRepeat;
+    if (isWhole && columnIds.every((id) => givesNoNulls(scan, id))) break;
     // A column in which the rows that pass the filter do not differ may stand in between.
     while (columnId !== sortedIds[next] && filteredIds().includes(sortedIds[next] ?? NaN)) next++;
     if (columnId !== sortedIds[next]) return undefined;
@@ -175,14 +177,10 @@ export function directionOf(
     const isBackward = key.descending !== (stored?.descending ?? false);
     // Read backwards, an index has its nulls at the other end.
     const hasNullsFirst = isBackward !== (stored?.nullsFirst ?? false);
-    if (key.nullsFirst !== hasNullsFirst && !areAllNotNull(scan, [columnId])) return undefined;
+    if (key.nullsFirst !== hasNullsFirst && !givesNoNulls(scan, columnId)) return undefined;
     if (reverse !== undefined && reverse !== isBackward) return undefined;
     reverse = isBackward;
     next++;
   }
   return reverse ?? false;
-}
-
-function areAllNotNull(scan: ScanPlan, columnIds: readonly number[]): boolean {
-  return columnIds.every((id) => hasNoNulls(scan.table.columns.find((column) => column.id === id)));
 }

@@ -15,8 +15,9 @@ import {
   timestampEnd,
   timestampMin,
 } from "#sql/types/calendar.ts";
-import { SqlArray, timestampInfinity, type Datum } from "#sql/types/datum.ts";
+import { Interval, SqlArray, timestampInfinity, type Datum } from "#sql/types/datum.ts";
 import type { EvalContext, ScalarFunction, Volatility } from "#sql/types/function.ts";
+import { Numeric, numericToNumber } from "#sql/types/numeric.ts";
 import { getTimeZone } from "#sql/types/time-zone.ts";
 import { getType } from "#sql/types/type.ts";
 
@@ -24,6 +25,9 @@ export type Side = "lower" | "upper";
 
 /** A change of the clocks moves them by a day at most, so no offset further away than this bears on a bound. */
 const offsetDays = 3;
+
+/** How far apart doubles are at the ends of `bigint`. */
+const roundingMax = 2_048;
 
 /** By the two types. An OR may have tens of thousands of such values. */
 const exactIntegerFunctions = new Map<string, ScalarFunction>();
@@ -87,6 +91,10 @@ export function nearBound(value: Expression, to: number, side: Side): Expression
       to === oids.float4 && typeof datum === "number" ? Math.fround(datum) : datum,
     );
   }
+  if ((from === oids.numeric || from === oids.float8) && isInteger(to)) {
+    const call = converted(value, to, (datum) => roundedBound(datum, to, side));
+    return asFunction(side === "lower" ? "floor" : "ceil", call);
+  }
   if (!isMoment(from) || !isMoment(to)) return undefined;
   const changesZone = from === oids.timestamptz || to === oids.timestamptz;
   const convert = (datum: Datum, context: EvalContext): Datum => {
@@ -102,12 +110,46 @@ export function nearBound(value: Expression, to: number, side: Side): Expression
   return converted(value, to, convert, changesZone ? "stable" : "immutable");
 }
 
+/** A date or a timestamp so much later, as a value of type `to` with the same reading. It stays within the range of timestamps. */
+export function movedBound(value: Expression, seconds: number, to: number): Expression {
+  if (seconds === 0) return value;
+  const { fn, ...call } = converted(value, to, (datum) => {
+    const micros = microsOf(datum);
+    if (micros === undefined) return datum;
+    const moved = micros + BigInt(seconds) * microsPerSecondBig;
+    return momentOf(moved, to, seconds < 0 ? "lower" : "upper");
+  });
+  // As an argument, the distance tells such calls apart.
+  const distance = new Interval(0, 0, BigInt(seconds) * microsPerSecondBig);
+  const args: readonly Expression[] = [
+    value,
+    { kind: "constant", value: distance, result: typeRef(oids.interval) },
+  ];
+  const argTypes = args.map(({ result }) => result.type.oid);
+  return {
+    ...call,
+    fn: { ...fn, name: "+", argTypes, unary: undefined },
+    args,
+    syntax: "operator",
+  };
+}
+
 function isFloat(oid: number): boolean {
   return oid === oids.float4 || oid === oids.float8;
 }
 
-function isMoment(oid: number): boolean {
+export function isMoment(oid: number): boolean {
   return oid === oids.date || oid === oids.timestamp || oid === oids.timestamptz;
+}
+
+/** Also for integers that are compared as doubles, which are up to `roundingMax` away from them. NaN is above all others. */
+function roundedBound(datum: Datum, to: number, side: Side): Datum {
+  const value = datum instanceof Numeric ? numericToNumber(datum) : Number(datum);
+  const margin = Math.abs(value) < Number.MAX_SAFE_INTEGER ? 0 : 2 * roundingMax;
+  const rounded = side === "lower" ? Math.floor(value) - margin : Math.ceil(value) + margin;
+  const half = 2n ** BigInt(integerBytes(to) * 8 - 1);
+  const exact = Number.isFinite(rounded) ? integerConstant(rounded, to) : undefined;
+  return exact ?? integerConstant(rounded < 0 ? -half : half - 1n, to) ?? null;
 }
 
 function nearestInteger(datum: Datum, to: number): Datum {
@@ -175,6 +217,11 @@ export function converted(
     specialise: undefined,
   };
   return castBy(fn, value);
+}
+
+/** A conversion that EXPLAIN is not to show as a cast. */
+export function asFunction(name: string, { fn, ...call }: Call): Call {
+  return { ...call, fn: { ...fn, name }, syntax: "function" };
 }
 
 function castBy(fn: ScalarFunction, value: Expression): Call {

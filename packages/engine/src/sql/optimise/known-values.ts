@@ -62,13 +62,17 @@ export function knownItems(
   return cast && knownItems(cast, run)?.map(() => undefined);
 }
 
-/** What patterns are made with, and their bounds. */
+/** What patterns are made with, and the bounds of keys. */
 const cheapFunctions: ReadonlySet<string> = new Set([
   "lower",
   "upper",
   "like_escape",
   "prefix_start",
   "prefix_end",
+  "network_start",
+  "network_end",
+  "floor",
+  "ceil",
 ]);
 
 /** Operators and casts, and what tells the time, as in `now() - interval '1 day'`. Most other functions may take long. */

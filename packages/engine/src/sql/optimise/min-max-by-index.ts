@@ -2,12 +2,13 @@ import { hasNoNulls } from "#catalog/descriptor.ts";
 import type { AggregateCall, Expression, SortKey } from "#sql/bind/expression.ts";
 import { slotOf } from "#sql/bind/plan-steps.ts";
 import { mapInputs } from "#sql/bind/plan-walk.ts";
-import type { AggregatePlan, QueryPlan } from "#sql/bind/query-plan.ts";
+import type { AggregatePlan, QueryPlan, ScanPlan } from "#sql/bind/query-plan.ts";
 import { boolType, int8Type } from "#sql/bind/type-ref.ts";
 import { isVolatilePlan } from "#sql/bind/volatility.ts";
 import { withoutWidening } from "#sql/plan/widening.ts";
 import { allOf, conjunctsOf } from "./conjuncts.ts";
 import { provideOrder } from "./elide-sorts.ts";
+import { keyParts } from "./key-parts.ts";
 import { append } from "./split-alternatives.ts";
 
 /** min(key) and max(key) read one end of an index. Scans have their indexes by now. */
@@ -38,8 +39,8 @@ export function readEnds(plan: AggregatePlan): AggregatePlan {
 
 function endOf(input: QueryPlan, call: AggregateCall): QueryPlan | undefined {
   const arg = call.args[0] && withoutWidening(call.args[0]);
-  if (arg?.kind !== "column") return undefined;
   const isMax = call.fn.name === "max";
+  if (arg?.kind !== "column") return arg && endOfExpression(input, arg, isMax);
   return endsOfBranches(input, arg.slot, isMax) ?? endOfRead(input, arg.slot, isMax);
 }
 
@@ -61,12 +62,26 @@ function endsOfBranches(plan: QueryPlan, slot: number, isMax: boolean): QueryPla
 function endOfRead(input: QueryPlan, slot: number, isMax: boolean): QueryPlan | undefined {
   const filtered = withoutNulls(input, slot);
   const column = input.columns[slot];
-  if (filtered === undefined || column === undefined) return undefined;
-  // Nulls are gone, so where they would stand does not matter.
-  const key: SortKey = { expression: slotOf(column, slot), descending: isMax, nullsFirst: isMax };
-  const ordered =
-    provideOrder(filtered, [key], true) ??
-    provideOrder(filtered, [{ ...key, nullsFirst: !isMax }], true);
+  return filtered && column && firstRowBy(slotOf(column, slot), filtered, isMax);
+}
+
+/** `max(lower(name))`, where an index has that expression. */
+function endOfExpression(input: QueryPlan, arg: Expression, isMax: boolean): QueryPlan | undefined {
+  if (input.kind !== "scan" || arg.result.type.category === "C") return undefined;
+  const isIndexed = input.table.secondaryIndexes.some(
+    (index) => keyParts(input, index).idOf(arg) !== undefined,
+  );
+  return isIndexed ? firstRowBy(arg, whereNotNull(input, arg), isMax) : undefined;
+}
+
+/** The expression has no nulls in the plan, so where they would stand does not matter. */
+function firstRowBy(
+  expression: Expression,
+  plan: QueryPlan,
+  isMax: boolean,
+): QueryPlan | undefined {
+  const key: SortKey = { expression, descending: isMax, nullsFirst: isMax };
+  const ordered = provideOrder(plan, [key], true);
   if (ordered === undefined) return undefined;
   return {
     kind: "limit",
@@ -99,6 +114,10 @@ function withoutNulls(plan: QueryPlan, slot: number): QueryPlan | undefined {
     table: plan.alias,
     result: { type: shape.type, typmod: shape.typmod },
   };
+  return whereNotNull(plan, arg);
+}
+
+function whereNotNull(scan: ScanPlan, arg: Expression): ScanPlan {
   const notNull: Expression = { kind: "nullTest", arg, negated: true, result: boolType };
-  return { ...plan, filter: allOf([...conjunctsOf(plan.filter), notNull]) };
+  return { ...scan, filter: allOf([...conjunctsOf(scan.filter), notNull]) };
 }

@@ -1,6 +1,7 @@
 import { hasNoNulls } from "#catalog/descriptor.ts";
 import type { Expression } from "#sql/bind/expression.ts";
 import type { QueryPlan } from "#sql/bind/query-plan.ts";
+import { rejectsNulls } from "./expression-facts.ts";
 
 /** Whether the expression over the plan's row is known never to be null. Says no when in doubt. */
 export function isNeverNull(expression: Expression, plan: QueryPlan): boolean {
@@ -40,6 +41,9 @@ export function isColumnNeverNull(plan: QueryPlan, slot: number): boolean {
       return expression !== undefined && isNeverNull(expression, plan.input);
     }
     case "filter":
+      return (
+        rejectsNulls(plan.condition, (read) => read === slot) || isColumnNeverNull(plan.input, slot)
+      );
     case "sort":
     case "limit":
     case "lockRows":

@@ -31,9 +31,11 @@ import { pushFilters } from "./push-filters.ts";
 import { markRepeatedSearches } from "./repeated-searches.ts";
 import { requireLockable } from "./require-lockable.ts";
 import { usedByCaller } from "./row-use.ts";
+import { setOperationsAsJoins } from "./set-lookups.ts";
 import { spareRepeats } from "./spare-repeats.ts";
 import { subqueriesLast } from "./subqueries-last.ts";
 import { subqueryJoinKeys } from "./subquery-join-keys.ts";
+import { subqueriesAsLists } from "./subquery-lists.ts";
 import { unnestAggregates } from "./unnest-aggregates.ts";
 import { unnestLaterals } from "./unnest-laterals.ts";
 import { unnestSubqueries } from "./unnest-subqueries.ts";
@@ -81,6 +83,7 @@ function* optimiseLevel(
     (input) => inlineLaterals(dropIdleSorts(input)),
     (input) => postponeSubqueries(postponeVolatile(input)),
     (input) => subqueryJoinKeys(unnestSubqueries(input)),
+    (input) => setOperationsAsJoins(subqueriesAsLists(input, estimator), estimator),
     (input) => unnestAggregates(input, estimator, context.evalContext, use),
     pushFilters,
     (input) => lockable(mergeProjects(unnestLaterals(input, estimator, context.evalContext, use))),

@@ -3,7 +3,7 @@ import { mapColumns, takesLocks } from "#sql/bind/expression-walk.ts";
 import { mapInputs } from "#sql/bind/plan-walk.ts";
 import type { JoinPlan, QueryPlan } from "#sql/bind/query-plan.ts";
 import { isVolatile } from "#sql/bind/volatility.ts";
-import { carriedConditions, isMadeWhole } from "./carry-conditions.ts";
+import { carriedConditions, isMadeWhole, mergedConditions } from "./carry-conditions.ts";
 import { allOf, conjunctsOf, isBundle, neverHolds } from "./conjuncts.ts";
 import {
   failsOften,
@@ -260,6 +260,14 @@ function throughJoin(join: JoinPlan, given: readonly Expression[], effort: Effor
   // `WHERE 1 = 0` is how programs ask for the columns alone. Neither side is read for that.
   const never = given.find(neverHolds);
   if (never !== undefined) for (const side of [left, right]) side.push(never);
+  if (type === "full") {
+    for (const [ofLeft, ofRight] of mergedConditions(above, both)) {
+      if (ofLeft === undefined || ofRight === undefined) continue;
+      if (!readsOnly(ofLeft, isLeft) || !readsOnly(ofRight, isRight)) continue;
+      left.push(ofLeft);
+      right.push(toRight(ofRight));
+    }
+  }
   if (!join.isLateral) {
     const ofBoth = [...conditions, ...conjunctsOf(join.condition)];
     // `left` holds for every left row that is joined, so right rows that are unlike these match none.

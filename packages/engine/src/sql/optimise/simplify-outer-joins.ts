@@ -1,9 +1,15 @@
 import type { Expression } from "#sql/bind/expression.ts";
+import { mapColumns, someExpression } from "#sql/bind/expression-walk.ts";
+import { indexContext } from "#sql/bind/index-binding.ts";
 import type { JoinPlan, QueryPlan } from "#sql/bind/query-plan.ts";
-import { rejectsNulls, visitSlots } from "./expression-facts.ts";
+import { neverHolds } from "./conjuncts.ts";
+import { failsOften, hasSubquery, rejectsNulls, sizeOf, visitSlots } from "./expression-facts.ts";
+import { foldIfQuick } from "./fold-constants.ts";
 
 /** Further conditions of one join are not looked at. */
 const conditionsMax = 8;
+/** Of a condition that is worked out for nulls, at each join that it passes. */
+const triedPartsMax = 24;
 
 /**
  * One side of a join that drops those of its rows which match nothing. In `a LEFT JOIN b … JOIN c ON c.id = b.c_id`, these are all
@@ -57,8 +63,8 @@ export function simplifiedType(
   },
 ): JoinPlan["type"] {
   if (type !== "left" && type !== "right" && type !== "full") return type;
-  const dropsNullLeft = conditions.some((condition) => rejectsNulls(condition, sides.isLeft));
-  const dropsNullRight = conditions.some((condition) => rejectsNulls(condition, sides.isRight));
+  const dropsNullLeft = conditions.some((condition) => dropsNulls(condition, sides.isLeft));
+  const dropsNullRight = conditions.some((condition) => dropsNulls(condition, sides.isRight));
   switch (type) {
     case "left":
       return dropsNullRight ? "inner" : "left";
@@ -69,4 +75,19 @@ export function simplifiedType(
       if (dropsNullRight) return "right";
       return dropsNullLeft ? "left" : "full";
   }
+}
+
+/** `coalesce(paid, 0) > 0` has a value where `paid` is null, but that is false. */
+function dropsNulls(condition: Expression, isNull: (slot: number) => boolean): boolean {
+  if (rejectsNulls(condition, isNull)) return true;
+  if (sizeOf(condition) > triedPartsMax || hasSubquery(condition)) return false;
+  if (!someExpression(condition, ({ kind }) => kind === "coalesce" || kind === "case"))
+    return false;
+  // Below an inner join, it would also meet the rows that match nothing.
+  if (failsOften(condition)) return false;
+  const ofNulls = mapColumns(condition, ({ slot, expression: { result } }) =>
+    isNull(slot) ? { kind: "constant", value: null, result } : undefined,
+  );
+  const folded = foldIfQuick(ofNulls, indexContext);
+  return folded !== undefined && neverHolds(folded);
 }

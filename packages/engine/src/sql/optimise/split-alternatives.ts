@@ -1,5 +1,6 @@
 import { indexesOf, type IndexDescriptor } from "#catalog/descriptor.ts";
 import type { Expression } from "#sql/bind/expression.ts";
+import { mapChildren, someExpression } from "#sql/bind/expression-walk.ts";
 import type { QueryPlan, ScanPlan } from "#sql/bind/query-plan.ts";
 import { boolType, typeRef } from "#sql/bind/type-ref.ts";
 import { isVolatile } from "#sql/bind/volatility.ts";
@@ -7,7 +8,7 @@ import { SqlArray } from "#sql/types/datum.ts";
 import type { ScalarFunction } from "#sql/types/function.ts";
 import { indexMatches, useIndex, withNullSearch } from "./choose-index.ts";
 import { allOf, alternativesOf, conjunctsOf } from "./conjuncts.ts";
-import { hasSubquery } from "./expression-facts.ts";
+import { hasSubquery, isTooDeepToRepeat } from "./expression-facts.ts";
 import { comparisonsOf } from "./implied-bounds.ts";
 import { keyParts } from "./key-parts.ts";
 import type { IndexMatch } from "./match-index.ts";
@@ -18,6 +19,8 @@ const scansMax = 64;
 /** More alternatives than these are gathered by the index that serves each best. */
 const ungatheredMax = 16;
 const gatheredMax = 2_000;
+/** Subqueries stand in the filters of all scans, and are planned for each. */
+export const besideSubqueriesMax = 8;
 /** Of more ORs and lists in one filter, the later ones are not tried. */
 const choicesMax = 8;
 /** How often one split may compare a condition, or an alternative of one, with an index. */
@@ -52,19 +55,21 @@ type Narrow = (scan: ScanPlan, matches: readonly IndexMatch[]) => ScanPlan | und
 
 /** The same with another choice of indexes. */
 export function splitByIndexes(scan: ScanPlan, narrow: Narrow): QueryPlan | undefined {
-  const conditions = conjunctsOf(scan.filter);
+  const written = conjunctsOf(scan.filter);
+  const hasSubqueries = written.some(hasSubquery);
+  if (hasSubqueries && !written.every(mayShareSubqueries)) return undefined;
+  const conditions = hasSubqueries ? written.map(withSharedSubqueries) : written;
   const choices = conditions.flatMap((condition) => {
     const alternatives =
       condition.kind === "or" ? alternativesOf(condition) : forEachItem(condition);
-    const isChoice = alternatives !== undefined && alternatives.length <= gatheredMax;
+    const countMax = hasSubqueries ? besideSubqueriesMax : gatheredMax;
+    const isChoice = alternatives !== undefined && alternatives.length <= countMax;
     return isChoice ? [{ condition, alternatives }] : [];
   });
   if (choices.length === 0) return undefined;
   // The first that serves is taken, and an OR has more to gain than a list.
   choices.sort((one, other) => +(other.condition.kind === "or") - +(one.condition.kind === "or"));
-  if (conditions.some((condition) => isVolatile(condition) || hasSubquery(condition))) {
-    return undefined;
-  }
+  if (conditions.some(isVolatile)) return undefined;
   const match = boundedMatcher();
   for (const { condition, alternatives } of choices.slice(0, choicesMax)) {
     const others = conditions.filter((one) => one !== condition);
@@ -73,6 +78,18 @@ export function splitByIndexes(scan: ScanPlan, narrow: Narrow): QueryPlan | unde
     if (scans !== undefined) return scans.reduce(append);
   }
   return undefined;
+}
+
+function mayShareSubqueries(condition: Expression): boolean {
+  const isCorrelated = (one: Expression) => one.kind === "subquery" && one.isCorrelated;
+  return !someExpression(condition, isCorrelated) && !isTooDeepToRepeat(condition, 1);
+}
+
+/** All scans have to see the same result, or a row could come twice, or not at all. */
+function withSharedSubqueries(expression: Expression): Expression {
+  const mapped = mapChildren(expression, withSharedSubqueries);
+  if (mapped.kind !== "subquery") return mapped;
+  return { ...mapped, identity: mapped.identity ?? expression };
 }
 
 /** `indexMatches`; undefined once too much has been compared. */

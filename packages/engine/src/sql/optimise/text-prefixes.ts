@@ -4,10 +4,14 @@ import { oids } from "#sql/types/builtin-types.ts";
 
 /** More characters than these would make long keys and narrow nothing. */
 const prefixLengthMax = 256;
+/** So much of a pattern has more than those, also if all are escaped pairs of surrogates. Where it is cut does not matter. */
+const patternLengthMax = 4 * prefixLengthMax;
 
 /** For each test of a text against a pattern: what all texts that pass begin with. */
 const prefixFinders: Readonly<Record<string, (pattern: string) => string>> = {
-  "~~": (pattern) => /^[^%_\\]*/.exec(pattern)?.[0] ?? "",
+  "~~": prefixOfLike,
+  // No other character is equal to a digit or a sign of ASCII in another case.
+  "~~*": (pattern) => /^[ -@[-`{-~]*/.exec(prefixOfLike(pattern))?.[0] ?? "",
   "~": prefixOfRegularExpression,
   "^@": (pattern) => pattern,
   starts_with: (pattern) => pattern,
@@ -46,11 +50,20 @@ export function prefixRange(
   return { start: prefix, end: isLast ? undefined : before + String.fromCodePoint(code + 1) };
 }
 
+function prefixOfLike(pattern: string): string {
+  return unescaped(/^(?:[^%_\\]|\\.)*/su.exec(pattern.slice(0, patternLengthMax))?.[0] ?? "");
+}
+
 function prefixOfRegularExpression(pattern: string): string {
   // A comment may stand between a character and its quantifier.
   if (pattern.includes("|") || pattern.includes("(?#")) return "";
   // SIMILAR TO puts all of its pattern into one group.
   const body = /^\^\(\?:([^()]*)\)\$$/.exec(pattern)?.[1] ?? /^\^(.*)/s.exec(pattern)?.[1] ?? "";
-  // A character before a quantifier may be absent.
-  return /^(?:[^\\^$.*+?()[\]{}](?![*?{]))*/u.exec(body.slice(0, 4 * prefixLengthMax))?.[0] ?? "";
+  // A character before a quantifier may be absent. Behind a backslash, only the signs of ASCII stand for themselves.
+  const plain = /^(?:(?:[^\\^$.*+?()[\]{}]|\\[ -/:-@[-`{-~])(?![*?{]))*/u;
+  return unescaped(plain.exec(body.slice(0, patternLengthMax))?.[0] ?? "");
+}
+
+function unescaped(plain: string): string {
+  return plain.replaceAll(/\\(.)/gsu, "$1");
 }

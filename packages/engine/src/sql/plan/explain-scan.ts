@@ -59,13 +59,13 @@ function indexCondition(plan: ScanPlan, index: IndexDescriptor, show: Show): str
     values.map((value, position) => `(${column(position)} = ${show(value)})`);
   const parts: string[] = [];
   if (constraint.points !== undefined) {
-    const { points, lower, upper, anyOf, isNull } = constraint;
+    const { points, lower, upper, anyOf, isNull, isNotNull } = constraint;
     if (points[0]?.length === 1) {
       const values = points.flat().map((value) => show(value));
       parts.push(`(${column(0)} = ANY (ARRAY[${values.join(", ")}]))`);
     } else {
       const any = points.map((point) => `(${equal(point).join(" AND ")})`).join(" OR ");
-      parts.push((lower ?? upper ?? anyOf ?? isNull) === undefined ? any : `(${any})`);
+      parts.push((lower ?? upper ?? anyOf ?? isNull ?? isNotNull) === undefined ? any : `(${any})`);
     }
   } else parts.push(...equal(constraint.equalities));
   if (constraint.anyOf !== undefined) {
@@ -80,8 +80,9 @@ function indexCondition(plan: ScanPlan, index: IndexDescriptor, show: Show): str
     const columns = together(values.map((_, position) => column(place + position)));
     parts.push(`(${columns} ${operator} ${together(values.map((value) => show(value)))})`);
   };
-  const { lower, upper, further = [], isNull } = constraint;
+  const { lower, upper, further = [], isNull, isNotNull } = constraint;
   if (isNull === true) parts.push(`(${column(fixed)} IS NULL)`);
+  if (isNotNull === true) parts.push(`(${column(fixed)} IS NOT NULL)`);
   if (lower !== undefined) bound(lower, "lower");
   if (upper !== undefined) bound(upper, "upper");
   for (const one of further) bound(one, one.side, one.place);

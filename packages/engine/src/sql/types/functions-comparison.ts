@@ -159,3 +159,11 @@ export const comparisonOperators: readonly ScalarFunction[] = [
   scalar("=", [typeOf(oids.aclitem), typeOf(oids.aclitem)], bool, (a, b) => a === b),
   ...polymorphicComparisons(),
 ];
+
+/** The `=` of exactly these types, with `varchar` as `text`. Undefined for arrays, rows, enums and others that share theirs. */
+export function findEquality(leftOid: number, rightOid: number): ScalarFunction | undefined {
+  const [left, right] = [leftOid, rightOid].map((oid) => (oid === oids.varchar ? oids.text : oid));
+  return comparisonOperators.find(
+    ({ name, argTypes }) => name === "=" && argTypes[0] === left && argTypes[1] === right,
+  );
+}

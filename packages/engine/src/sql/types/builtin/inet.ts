@@ -152,6 +152,13 @@ function withLength(datum: string, bits: number): NetworkAddress {
   return { bytes: address.bytes, bits: bits === -1 ? max : bits };
 }
 
+/** The least or the greatest of all values that lie within a network. */
+export function endOfNetwork(datum: string, isGreatest: boolean): string {
+  const address = addressOf(datum);
+  const bytes = withHostBits(address.bytes, address.bits, isGreatest);
+  return datumOf({ bytes, bits: isGreatest ? bitsMaxOf(address) : address.bits });
+}
+
 function masked(datum: string, areHostBits: boolean): string {
   const { bytes, bits } = addressOf(datum);
   const hostBits = withHostBits(new Uint8Array(bytes.length), bits, true);
