@@ -1,5 +1,4 @@
 import { laterTimestamp, type Timestamp } from "#base/hlc.ts";
-import { tableIdOf } from "#base/keys.ts";
 import type { Cancel, Clock } from "#runtime/ports.ts";
 import type { OverlayLayer } from "./overlay.ts";
 
@@ -76,19 +75,8 @@ export class FlushedLayers {
   }
 
   #noteTables(layer: OverlayLayer): void {
-    const note = (tableId: number | undefined, timestamp: Timestamp): void => {
-      if (tableId === undefined) return;
+    for (const [tableId, timestamp] of layer.tableTimestamps) {
       this.#tableTimestamps.set(tableId, laterTimestamp(this.timestampOf(tableId), timestamp));
-    };
-    for (const cursor = layer.singles(); cursor.next();) {
-      note(tableIdOf(cursor.value.key), cursor.value.batch.timestamp);
-    }
-    for (const { writes, batch } of layer.runs()) {
-      const tableId = tableIdOf(writes.keyAt(0));
-      const isOfOne =
-        tableId !== undefined && tableId === tableIdOf(writes.keyAt(writes.count - 1));
-      const count = isOfOne ? 1 : writes.count;
-      for (let at = 0; at < count; at++) note(tableIdOf(writes.keyAt(at)), batch.timestamp);
     }
     if (this.#tableTimestamps.size > tablesMax) this.#forgetTables();
   }

@@ -2,7 +2,7 @@ import { assert } from "#base/assert.ts";
 import { keyString } from "#base/bytes.ts";
 import { isBefore, zeroTimestamp, type Timestamp } from "#base/hlc.ts";
 import type { RangeId } from "#base/ids.ts";
-import { keyBytesMax } from "#base/keys.ts";
+import { keyBytesMax, tableIdOf } from "#base/keys.ts";
 import { OrderedMap } from "#base/ordered-map.ts";
 import type { Intent } from "./intent.ts";
 import type { RunChange, RunChanges } from "./intent-runs.ts";
@@ -55,6 +55,7 @@ export class OverlayLayer implements RunChanges {
   readonly #state = new Map<RangeId, Map<string, Uint8Array | undefined>>();
   readonly #intents = new Map<string, IntentChange>();
   readonly #intentRuns = new Map<string, RunChange>();
+  readonly #tableTimestamps = new Map<number, Timestamp>();
   #bytes = 0;
   #runBytes = 0;
   #pointBytes = 0;
@@ -86,6 +87,11 @@ export class OverlayLayer implements RunChanges {
   /** No version in the layer is above this. */
   get maxTimestamp(): Timestamp {
     return this.#maxTimestamp;
+  }
+
+  /** The latest version of each table that the layer has one of. */
+  get tableTimestamps(): ReadonlyMap<number, Timestamp> {
+    return this.#tableTimestamps;
   }
 
   get applied(): ReadonlyMap<RangeId, number> {
@@ -182,6 +188,11 @@ export class OverlayLayer implements RunChanges {
       for (let at = 0; at < writes.count; at++) this.#addOne(shared, writes.at(at));
       return;
     }
+    const tableId = tableIdOf(writes.keyAt(0));
+    const isOfOne = tableId !== undefined && tableId === tableIdOf(writes.keyAt(writes.count - 1));
+    for (let at = 0; at < (isOfOne ? 1 : writes.count); at++) {
+      this.#noteTable(writes.keyAt(at), batch.timestamp);
+    }
     const known: number[] = [];
     const cursor = this.#versions.from(writes.first);
     while (cursor.next() && cursor.key <= writes.last) {
@@ -203,9 +214,19 @@ export class OverlayLayer implements RunChanges {
     return { rangeId, timestamp, tag };
   }
 
+  #noteTable(key: Uint8Array, timestamp: Timestamp): void {
+    const tableId = tableIdOf(key);
+    if (tableId === undefined) return;
+    const latest = this.#tableTimestamps.get(tableId);
+    if (latest === undefined || isBefore(latest, timestamp)) {
+      this.#tableTimestamps.set(tableId, timestamp);
+    }
+  }
+
   #addOne(batch: OverlayBatch, { key, value }: KeyWrite): void {
     assert(key.length > 0 && key.length <= keyBytesMax, "a key of an impossible length is applied");
     this.#bytes += key.length + (value?.length ?? 0) + versionOverheadBytes;
+    this.#noteTable(key, batch.timestamp);
     const name = keyString(key);
     this.#versions.update(name, (single) => {
       const older = single ?? this.#runs.take(name);
