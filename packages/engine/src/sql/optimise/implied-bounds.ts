@@ -2,7 +2,7 @@ import type { Call, Expression, Or, RowComparison } from "#sql/bind/expression.t
 import { sameExpression } from "#sql/bind/expression-walk.ts";
 import { isVolatile } from "#sql/bind/volatility.ts";
 import { endOfNetwork } from "#sql/types/builtin/inet.ts";
-import { oids } from "#sql/types/builtin-types.ts";
+import { isInteger, oids } from "#sql/types/builtin-types.ts";
 import type { Datum } from "#sql/types/datum.ts";
 import { conjunctsOf } from "./conjuncts.ts";
 import { sourceOf } from "./converted-columns.ts";
@@ -11,6 +11,7 @@ import { commuted, isComparison, keyComparison, keyValue } from "./key-compariso
 import type { FurtherPart, KeyComparison } from "./key-comparisons.ts";
 import { asFunction, converted, nearBound, type Side } from "./key-conversions.ts";
 import type { KeyParts } from "./key-parts.ts";
+import { isFixed } from "./row-counts.ts";
 import { patternTest, prefixRange, type PatternTest } from "./text-prefixes.ts";
 
 /** A key of more columns than this is not paged through by hand. */
@@ -206,6 +207,9 @@ function ofConverted(
 ): readonly Bound[] {
   const found = made.kind === "call" ? sourceOf(made) : undefined;
   if (found === undefined) return [];
+  // No estimate knows the value of a subquery or of an outer row, and `price > (SELECT avg(price) …)` mostly holds for many rows.
+  const isOneKey = operator === "=" && isInteger(found.source.result.type.oid);
+  if (!isOneKey && !isFixed(other)) return [];
   const { oid } = made.result.type;
   return (sidesOf[operator] ?? []).flatMap((side) => {
     const value = other.result.type.oid === oid ? other : nearBound(other, oid, side);

@@ -37,11 +37,13 @@ export function splitAlternatives(
   takesRanges: boolean,
   findsFew: (scan: ScanPlan) => boolean,
 ): QueryPlan | undefined {
+  // No estimate knows how long a range up to the value of a subquery is.
+  const mayBeRange = takesRanges && !conjunctsOf(scan.filter).some(hasSubquery);
   return splitByIndexes(scan, (own, matches) => {
     const [match] = matches;
     const byTerms = match?.equalityCount === 0 ? searchTerms(own) : undefined;
     if (byTerms !== undefined) return byTerms;
-    return match?.constraint !== undefined && (match.equalityCount > 0 || takesRanges)
+    return match?.constraint !== undefined && (match.equalityCount > 0 || mayBeRange)
       ? useIndex(own, match)
       : matches
           .flatMap((one) => withNullSearch(own, one) ?? [])
