@@ -65,7 +65,6 @@ export function compileBranchLookup(
   return (row, frame) => {
     const areConstant = collect();
     if (areConstant === undefined) return undefined;
-    // The expressions of domains and indexes have no run.
     tableFor ??= oncePerRun(areConstant, (first) =>
       stepByStep(bestTable(candidates, compile, areConstant ? [] : first.run.parameters)),
     );

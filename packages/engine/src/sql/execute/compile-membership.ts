@@ -4,6 +4,7 @@ import { isInteger, oids } from "#sql/types/builtin-types.ts";
 import { looksUpItems } from "#sql/types/call-size.ts";
 import { SqlArray } from "#sql/types/datum.ts";
 import type { Datum } from "#sql/types/datum.ts";
+import type { EvalContext } from "#sql/types/function.ts";
 import {
   ItemSet,
   itemsAtOnce,
@@ -135,7 +136,7 @@ export function compileSetOperand(
   const isComputed = array.kind === "call" || array.kind === "array";
   if (!isComputed || !mayBeLongAndFixed(array)) return argument;
   const valueOf = oncePerRun(false, (frame) => argument([], frame));
-  return (row, frame) => (frame.hasRun ? valueOf(frame) : argument(row, frame));
+  return (_row, frame) => valueOf(frame);
 }
 
 function mayBeLongAndFixed(array: Expression): boolean {
@@ -156,13 +157,15 @@ export function oncePerRun<Result extends object | Datum>(
   make: (frame: Frame) => Result,
 ): (frame: Frame) => Result {
   let forAll: Result | undefined;
-  const ofRuns = new WeakMap<StatementRun, { readonly result: Result }>();
+  const ofRuns = new WeakMap<StatementRun | EvalContext, { readonly result: Result }>();
   return (frame) => {
     if (isForAll) return (forAll ??= make(frame));
-    let known = ofRuns.get(frame.run);
+    // The expressions of domains and indexes have no run, and no parameters either.
+    const owner = frame.hasRun ? frame.run : frame.context;
+    let known = ofRuns.get(owner);
     if (known === undefined) {
       known = { result: make(frame) };
-      ofRuns.set(frame.run, known);
+      ofRuns.set(owner, known);
     }
     return known.result;
   };

@@ -138,7 +138,7 @@ function listFilter(
     (frame) => NumberList.of(compiled.map((one) => one.evaluate([], frame))) ?? null,
   );
   return (block, selection, frame) => {
-    const list = isForAll || frame.hasRun ? listOf(frame) : null;
+    const list = listOf(frame);
     const numbers = list && scaledNumbers(columnAt(block, slot), selection, block.rowCount);
     return list && numbers
       ? list.keep(numbers, selection, negated)
