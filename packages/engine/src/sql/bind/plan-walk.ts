@@ -151,12 +151,15 @@ export function mapOwnExpressions(
       const filter = mapOptional(plan.filter);
       const limitHint = mapOptional(plan.limitHint);
       const skipping = plan.skipping && mapSkipping(plan.skipping, map);
+      const answered = mapOptional(plan.wide?.answered);
+      const wide = plan.wide && { ...plan.wide, answered };
       return constraint === plan.constraint &&
         filter === plan.filter &&
         limitHint === plan.limitHint &&
-        skipping === plan.skipping
+        skipping === plan.skipping &&
+        answered === plan.wide?.answered
         ? plan
-        : { ...plan, constraint, filter, limitHint, skipping };
+        : { ...plan, constraint, filter, limitHint, skipping, wide };
     }
     case "virtualScan": {
       const filter = mapOptional(plan.filter);

@@ -123,6 +123,17 @@ export interface Skipping {
   readonly expected: { readonly groupCount: number; readonly share: number };
 }
 
+/**
+ * A run whose keys hold so many entries reads the whole table instead.
+ *
+ * Invariant: nothing relies on the order of the scan, and its rows are those of the table that pass `answered` and its filter.
+ */
+export interface WideScan {
+  readonly entriesMin: number;
+  /** What the index has taken out of the filter. */
+  readonly answered: Expression | undefined;
+}
+
 export interface ScanPlan extends Node {
   readonly kind: "scan";
   readonly table: TableDescriptor;
@@ -144,6 +155,7 @@ export interface ScanPlan extends Node {
   readonly givesNoOrder?: true;
   /** After so many runs in one statement, all rows are read by this index and kept. Its constraint has only equalities then. */
   readonly kept?: { readonly indexId: number; readonly afterRuns: number };
+  readonly wide?: WideScan | undefined;
   /** So many rows are likely to be enough; undefined: all are wanted. */
   readonly limitHint: Expression | undefined;
 }

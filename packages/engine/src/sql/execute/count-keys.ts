@@ -12,15 +12,16 @@ const counting = {
   rowsMax: 500,
 } as const satisfies ScanOptions;
 
-/** How many keys of the span have a value. */
+/** How many keys of the span have a value. It stops soon after `enough`. */
 export async function countKeys(
-  transaction: KvTransaction,
+  reader: Pick<KvTransaction, "scan">,
   span: Span,
   pacer: Pacer,
+  enough = Infinity,
 ): Promise<number> {
   let count = 0;
-  for (let rest: Span | undefined = span; rest !== undefined;) {
-    const chunk = await transaction.scan(rest, { ...counting, isLong: count > 0 });
+  for (let rest: Span | undefined = span; rest !== undefined && count < enough;) {
+    const chunk = await reader.scan(rest, { ...counting, isLong: count > 0 });
     count += chunk.block?.rowCount ?? chunk.rows.length;
     ({ rest } = chunk);
     const pause = pacer.pace();

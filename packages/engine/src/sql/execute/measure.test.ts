@@ -1,7 +1,8 @@
 import { expect, test } from "vitest";
 import type { QueryPlan } from "#sql/bind/query-plan.ts";
 import { measureLookup } from "./measure.ts";
-import type { NodeMeasure, StatementRun } from "./statement-run.ts";
+import type { NodeMeasure } from "./node-measure.ts";
+import type { StatementRun } from "./statement-run.ts";
 
 test("the time of a lookup counts from before its keys are made", async () => {
   let nowMs = 0;

@@ -4,7 +4,8 @@ import type { Blocks } from "./columns/block.ts";
 import type { Frame } from "./frame.ts";
 import type { Batch, Operator, RunSingle, ShortRun } from "./operator.ts";
 import { shortRun } from "./short-run.ts";
-import type { NodeMeasure, StatementRun } from "./statement-run.ts";
+import type { NodeMeasure } from "./node-measure.ts";
+import type { StatementRun } from "./statement-run.ts";
 
 /** An operator that counts its rows and time when the statement asks for it, and otherwise steps aside. */
 export class MeasuredOperator implements Operator {
@@ -88,10 +89,14 @@ export function noteRowsRemoved(run: StatementRun, plan: QueryPlan, count: numbe
   if (run.measures !== undefined) measureOf(run.measures, plan).rowsRemoved += count;
 }
 
+export function noteWholeScan(run: StatementRun, plan: QueryPlan): void {
+  if (run.measures !== undefined) measureOf(run.measures, plan).wholeScans++;
+}
+
 function measureOf(measures: Map<QueryPlan, NodeMeasure>, plan: QueryPlan): NodeMeasure {
   let measure = measures.get(plan);
   if (measure === undefined) {
-    measure = { startupMs: 0, totalMs: 0, rows: 0, loops: 0, rowsRemoved: 0 };
+    measure = { startupMs: 0, totalMs: 0, rows: 0, loops: 0, rowsRemoved: 0, wholeScans: 0 };
     measures.set(plan, measure);
   }
   return measure;

@@ -24,13 +24,14 @@ import type { IndexCodec, TableCodec } from "./row-codec.ts";
 import { RowFetcher, type ScanLock } from "./row-fetcher.ts";
 import { RowSieve } from "./row-sieve.ts";
 import { RangeMaker, type ScanRange } from "./scan-range.ts";
-import { measureLookup, noteRowsRemoved } from "./measure.ts";
+import { measureLookup, noteRowsRemoved, noteWholeScan } from "./measure.ts";
 import { inBatches, nowOrLater } from "./short-run.ts";
 import { SkipScan } from "./skip-scan.ts";
 import type { SkippedAhead } from "./skipped-ahead.ts";
 import { callTicks, rowTicks } from "./ticks.ts";
 import type { ReadCount } from "./usage/usage.ts";
 import { Waves } from "./waves.ts";
+import { asWholeScan, isWide } from "./wide-scan.ts";
 
 /** Under a limit, a scan with a filter begins with so many rows more, in the hope that most of them pass. */
 const filteredRowsMore = 32;
@@ -94,6 +95,8 @@ export class ScanOperator implements Operator {
   /** These two serve a filter that turns out to drop most rows, and are made only then. */
   readonly #sieve: (() => RowSieve | undefined) | undefined;
   readonly #lateColumns: (() => ColumnScan | undefined) | undefined;
+  /** For runs that find too many keys. */
+  readonly #whole: (() => ScanOperator) | undefined;
   readonly #skipped: Compiled | undefined;
   readonly #skippedAhead: SkippedAhead | undefined;
   readonly #skipScan: SkipScan | undefined;
@@ -149,6 +152,9 @@ export class ScanOperator implements Operator {
       this.#sieve = once(() => RowSieve.of(plan, compile));
       this.#lateColumns = once(() => ColumnScan.ofRest(plan, compile, reading));
     }
+    if (plan.wide !== undefined && (plan.limitHint ?? plan.skipping) === undefined) {
+      this.#whole = once(() => new ScanOperator(asWholeScan(plan), compile, { isDrained }));
+    }
     this.#skipped = skipped;
     this.#skippedAhead = use.skippedAhead;
     keepLayout(this);
@@ -194,6 +200,8 @@ export class ScanOperator implements Operator {
       });
     if (chunk === undefined) return this.#rows(frame, range);
     const { rows: entries, rest } = chunk;
+    if (rest !== undefined && this.#whole !== undefined && entries.length < rowsWanted)
+      return this.#rows(frame, range);
     this.#spanColumns?.countRowRun();
     this.reads(frame).scans++;
     frame.pacer.count(callTicks + rowTicks * entries.length);
@@ -250,6 +258,12 @@ export class ScanOperator implements Operator {
     ) {
       const spans = range.kind === "buckets" ? range.buckets.flat() : range.spans;
       await run.transaction.expectScans(spans);
+    }
+    const { wide } = this.#plan;
+    if (wide && this.#whole && range.kind === "spans" && (await isWide(range.spans, wide, frame))) {
+      noteWholeScan(run, this.#plan);
+      yield* this.#whole().run(frame);
+      return;
     }
     const expected = this.#filter === undefined ? limit : limit && limit + filteredRowsMore;
     if (

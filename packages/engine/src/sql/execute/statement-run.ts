@@ -30,6 +30,7 @@ import type { TableChanges } from "./foreign-keys/key-changes.ts";
 import { referencesOf } from "./foreign-keys/reference.ts";
 import type { ClusterLocks } from "./lock-view.ts";
 import type { MemoryAccount } from "./memory-account.ts";
+import type { NodeMeasure } from "./node-measure.ts";
 import type { Company, Pacer } from "./pacer.ts";
 import type { PassProgress } from "./pass-progress.ts";
 import type { RowIds } from "./row-ids.ts";
@@ -61,15 +62,6 @@ export interface VirtualRows {
   ): Promise<readonly Row[]> | undefined;
   /** The same array for each scan of a statement, unless the statement itself can change the rows. */
   rows(table: VirtualTableDescriptor, run: StatementRun): Promise<readonly Row[]>;
-}
-
-/** What one plan node did, for EXPLAIN ANALYZE. Times are inclusive, in milliseconds. */
-export interface NodeMeasure {
-  startupMs: number;
-  totalMs: number;
-  rows: number;
-  loops: number;
-  rowsRemoved: number;
 }
 
 /** Says of an error in which row of the source it arose. */

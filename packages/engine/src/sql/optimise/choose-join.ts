@@ -1,6 +1,6 @@
 import type { Expression, SortKey } from "#sql/bind/expression.ts";
 import { mapColumns } from "#sql/bind/expression-walk.ts";
-import type { JoinPlan, ProjectPlan, QueryPlan } from "#sql/bind/query-plan.ts";
+import type { JoinPlan, ProjectPlan, QueryPlan, ScanPlan } from "#sql/bind/query-plan.ts";
 import { isVolatile } from "#sql/bind/volatility.ts";
 import { hasOuterColumns } from "#sql/bind/outer-columns.ts";
 import { asCatalogLookup, readsCatalog } from "./catalog-lookups.ts";
@@ -19,6 +19,7 @@ import { convertedJoinKey, fromRight, joinKey } from "./join-keys.ts";
 import type { JoinKey } from "./join-keys.ts";
 import { shiftOuter } from "./shift-outer.ts";
 import { scanToHash, withWideJoin } from "./wide-joins.ts";
+import { withWideScan } from "./wide-scans.ts";
 import { typeOfColumn } from "#sql/bind/type-ref.ts";
 
 /** For tables without statistics: the cost of one read by key, in rows of a scan. */
@@ -50,6 +51,9 @@ export interface SideChooser {
   readonly first?: FirstRows | undefined;
 }
 
+/** `withWideScan`, for a join that takes all rows of each search. */
+type Widen = (scan: ScanPlan, conditions: readonly Expression[]) => ScanPlan;
+
 /** Decides how a join finds the matches of a row: by hash, by key, by running its right side again, or by trying all. */
 export function chooseJoin(
   written: JoinPlan,
@@ -69,6 +73,10 @@ export function chooseJoin(
   if (join.isLateral) return { ...join, right: choose(join.right, demand) };
   const whole: Demand = { ...demand, share: undefined };
   const { keys, rest } = keysOf(join);
+  const takesAll = !demand.isWriting && demand.share === undefined && join.type in mirrored;
+  const widen: Widen | undefined = takesAll
+    ? (scan, conditions) => withWideScan(scan, conditions, estimator)
+    : undefined;
   const driven = (right: QueryPlan): QueryPlan | undefined =>
     asDriven(
       written,
@@ -77,7 +85,7 @@ export function chooseJoin(
     );
   if (keys.length === 0) {
     const canHash = hashKeysOf(join).keys.length > 0;
-    const byRange = canHash ? undefined : asRangeLookup(join, estimator);
+    const byRange = canHash ? undefined : asRangeLookup(join, estimator, widen);
     if (byRange !== undefined && byRange.cost < nestedLoopCost(join, estimator))
       return byRange.plan;
     const right = choose(join.right, whole);
@@ -86,7 +94,7 @@ export function chooseJoin(
       (canHash ? hashJoin({ ...join, right }, estimator, demand) : { ...join, right })
     );
   }
-  const lookup = asLookup(join, keys, rest);
+  const lookup = asLookup(join, keys, rest, widen);
   if (lookup !== undefined && isLookupCheaper(join, lookup, estimator, demand)) {
     const { right } = join;
     if (right.kind !== "scan" || estimator.tableRows(right.table) === undefined) return lookup;
@@ -391,8 +399,9 @@ function asLookup(
   join: JoinPlan,
   keys: readonly JoinKey[],
   rest: readonly Expression[],
+  widen?: Widen,
 ): JoinPlan | undefined {
-  return lookupsOf(join, keys, rest, 1)[0];
+  return lookupsOf(join, keys, rest, 1, widen)[0];
 }
 
 /** The same through each index that serves, the best one first. */
@@ -401,6 +410,7 @@ function lookupsOf(
   keys: readonly JoinKey[],
   rest: readonly Expression[],
   countMax?: number,
+  widen?: Widen,
 ): readonly JoinPlan[] {
   const scan = join.right;
   if (join.type === "right" || join.type === "full" || scan.kind !== "scan") return [];
@@ -429,15 +439,19 @@ function lookupsOf(
       (candidate.isUnique || candidate.index.hashBuckets === undefined) &&
       [...driven.keys()].some((condition) => candidate.answered.has(condition)),
   );
-  return matches.slice(0, countMax).map((match) => ({
-    ...join,
-    algorithm: "lookup",
-    right: useIndex({ ...scan, filter: allOf(keyed) }, match),
-    condition: allOf(
-      rest.filter((one) => !bounds.has(one) || !match.answered.has(bounds.get(one))),
-    ),
-    keys: [],
-  }));
+  return matches.slice(0, countMax).map((match) => {
+    const right = useIndex({ ...scan, filter: allOf(keyed) }, match);
+    const answered = [...bounds.values()].filter((one) => match.answered.has(one));
+    return {
+      ...join,
+      algorithm: "lookup",
+      right: widen?.(right, [...keyed, ...answered]) ?? right,
+      condition: allOf(
+        rest.filter((one) => !bounds.has(one) || !match.answered.has(bounds.get(one))),
+      ),
+      keys: [],
+    };
+  });
 }
 
 /** The conditions of a join that its right side can test by itself, each as that side sees it. */
@@ -460,6 +474,7 @@ function movableConditions(
 function asRangeLookup(
   join: JoinPlan,
   estimator: RowEstimator,
+  widen?: Widen,
 ): { readonly plan: JoinPlan; readonly cost: number } | undefined {
   const { right: scan, type } = join;
   if (type === "right" || type === "full" || scan.kind !== "scan") return undefined;
@@ -477,7 +492,8 @@ function asRangeLookup(
   );
   if (match === undefined) return undefined;
   const own = conjunctsOf(scan.filter).map((condition) => shiftOuter(condition, 1));
-  const right = useIndex({ ...scan, filter: allOf([...own, ...driven]) }, match);
+  const narrow = useIndex({ ...scan, filter: allOf([...own, ...driven]) }, match);
+  const right = widen?.(narrow, [...own, ...driven]) ?? narrow;
   const plan: JoinPlan = { ...join, algorithm: "lookup", right, condition: allOf(rest), keys: [] };
   return { plan, cost: lookupCost(plan, estimator) ?? Infinity };
 }

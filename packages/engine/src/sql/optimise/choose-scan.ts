@@ -17,6 +17,7 @@ import { cost, manyRowsMin, readCost, type ReadCost } from "./read-cost.ts";
 import { skipScans } from "./skip-scan.ts";
 import { splitAlternatives, splitByIndexes } from "./split-alternatives.ts";
 import { searchTerms } from "./term-searches.ts";
+import { withWideScan } from "./wide-scans.ts";
 
 /** What the nodes above a plan do with its rows. */
 export interface Demand {
@@ -122,7 +123,7 @@ function choose(scan: ScanPlan, estimator: RowEstimator, demand: Demand): QueryP
   };
   const plan = (!demand.skipsLocked && split()) || chosen;
   const mayReadAll = !demand.isWriting && demand.share === undefined;
-  const plain = plan !== scan && mayReadAll && isWholeCheaper(scan, plan, estimator) ? scan : plan;
+  const plain = plan !== scan && mayReadAll ? orWhole(scan, plan, estimator) : plan;
   const skipping = skipScans(scan, matches, estimator);
   const first = skipping.length === 0 ? undefined : costOfScans(plain, estimator);
   if (first === undefined || first.rows < manyRowsMin) return plain;
@@ -189,6 +190,12 @@ function cheapestBelow(
     if (read.cost < best.cost) best = { plan, cost: read.cost };
   }
   return best.plan;
+}
+
+/** `whole` if that is known to be cheaper than `plan`, which reads the same by indexes. */
+function orWhole(whole: ScanPlan, plan: QueryPlan, estimator: RowEstimator): QueryPlan {
+  if (isWholeCheaper(whole, plan, estimator)) return whole;
+  return plan.kind === "scan" ? withWideScan(plan, conjunctsOf(whole.filter), estimator) : plan;
 }
 
 /** An index stays where the estimate is a guess: to read a large table for a few rows is the worse mistake. */

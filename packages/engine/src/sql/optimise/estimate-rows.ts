@@ -117,6 +117,12 @@ export class RowEstimator {
     return shares?.hasValues === true ? shares.distinct + Math.ceil(shares.nulls) : undefined;
   }
 
+  /** Of the rows with the most common value of a column; 1 where no statistics tell. */
+  greatestShare(table: TableDescriptor, columnId: number): number {
+    const shares = this.#sharesOf(table, columnId);
+    return shares?.hasValues === true ? shares.greatest : 1;
+  }
+
   /** What a scan reads of its index, before its filter. */
   keys(scan: ScanPlan): KeysEstimate {
     const { table, constraint } = scan;

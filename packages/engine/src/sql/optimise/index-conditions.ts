@@ -70,7 +70,14 @@ export function dropImplied(plan: QueryPlan): QueryPlan {
   // Where a GIN index cannot find the rows, all rows of the table are looked at.
   if (index?.predicate === undefined || index.method === "gin") return plan;
   const rest = conditionsBeyond(plan, index);
-  return rest.length === conjunctsOf(plan.filter).length ? plan : { ...plan, filter: allOf(rest) };
+  const all = conjunctsOf(plan.filter);
+  if (rest.length === all.length) return plan;
+  const dropped = all.filter((one) => !rest.includes(one));
+  const wide = plan.wide && {
+    ...plan.wide,
+    answered: allOf([...conjunctsOf(plan.wide.answered), ...dropped]),
+  };
+  return { ...plan, filter: allOf(rest), wide };
 }
 
 /** Those of the scan's filter that are no part of the index's predicate. */

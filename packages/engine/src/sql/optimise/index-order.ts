@@ -38,7 +38,7 @@ export function orderedScan(
   for (const order of isLimited ? [inKeyOrder, merged] : [inKeyOrder]) {
     for (const candidate of candidates) {
       const ordered = order(candidate, keys);
-      if (ordered !== undefined) return withoutNullKeys(ordered);
+      if (ordered !== undefined) return withoutNullKeys({ ...ordered, wide: undefined });
     }
   }
   return undefined;

@@ -1,5 +1,6 @@
 import { isSqlError } from "#base/errors.ts";
 import type { Call, Expression } from "#sql/bind/expression.ts";
+import { someExpression } from "#sql/bind/expression-walk.ts";
 import { callSizesFor, evaluateIfQuick, shareOf } from "#sql/types/call-size.ts";
 import { SqlArray, type Datum, type Row } from "#sql/types/datum.ts";
 import type { EvalContext } from "#sql/types/function.ts";
@@ -60,6 +61,13 @@ export function knownItems(
   // The cast of a long array is not worked out, but it keeps the length.
   const [cast] = array.kind === "call" && array.syntax === "cast" ? array.args : [];
   return cast && knownItems(cast, run)?.map(() => undefined);
+}
+
+/** Whether `knownValue` cannot work it out whatever the parameters are. */
+export function isNeverKnown(expression: Expression): boolean {
+  return someExpression(expression, (one) =>
+    one.kind === "call" ? !isCheap(one) : one.kind === "subquery" || one.kind === "outer",
+  );
 }
 
 /** What patterns are made with, and the bounds of keys. */

@@ -44,6 +44,11 @@ export class ValueShares {
     return Math.max(1, distinct < 0 ? -distinct * this.tableRows : distinct);
   }
 
+  /** Of the value that most rows have. */
+  get greatest(): number {
+    return this.#column.commonShares.reduce((a, b) => Math.max(a, b), this.#ofOtherValue);
+  }
+
   /** Undefined: a value that is not known yet. */
   equalTo(value: Datum | undefined): number {
     if (value === null) return 0;

@@ -10,6 +10,11 @@ export function actualsOf(node: ExplainNode, run: ExplainRun): NodeActuals | und
   return undefined;
 }
 
+/** Loops in which the line's index scan read the whole table instead. */
+export function wholeScansOf(node: ExplainNode, run: ExplainRun | undefined): number {
+  return node.plans.reduce((sum, plan) => sum + (run?.actuals.get(plan)?.wholeScans ?? 0), 0);
+}
+
 /** Rows dropped by any of the filters that the line stands for; undefined when nothing counted them. */
 export function rowsRemovedOf(node: ExplainNode, run: ExplainRun | undefined): number | undefined {
   if (run === undefined) return undefined;

@@ -1,6 +1,6 @@
 import type { ExplainOptions } from "#sql/bind/statement.ts";
 import type { ExplainRun, RowEstimate } from "./explain.ts";
-import { actualsOf, rowsRemovedOf } from "./explain-actuals.ts";
+import { actualsOf, rowsRemovedOf, wholeScansOf } from "./explain-actuals.ts";
 import type { ExplainGroup } from "./explain-formats.ts";
 import type { ExplainNode } from "./explain-node.ts";
 
@@ -65,6 +65,8 @@ function nodeGroup(
   const removed = rowsRemovedOf(node, run);
   const isFiltered = node.details.some((detail) => detail.name === "Filter");
   if (removed !== undefined && isFiltered) group["Rows Removed by Filter"] = removed;
+  const wholeScans = wholeScansOf(node, run);
+  if (wholeScans > 0) group["Whole Table Scans"] = wholeScans;
   if (node.children.length > 0) {
     group["Plans"] = node.children.map((child) =>
       nodeGroup(child.node, child.label, options, figures),

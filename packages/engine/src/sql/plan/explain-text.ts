@@ -1,6 +1,6 @@
 import type { ExplainOptions } from "#sql/bind/statement.ts";
 import type { ExplainRun, ExplainStage, RowEstimate } from "./explain.ts";
-import { actualsOf, rowsRemovedOf } from "./explain-actuals.ts";
+import { actualsOf, rowsRemovedOf, wholeScansOf } from "./explain-actuals.ts";
 import type { ExplainDetail, ExplainNode } from "./explain-node.ts";
 
 /** EXPLAIN as PostgreSQL prints it: one node per line, its details below it, children behind arrows. */
@@ -50,6 +50,8 @@ function writeNode(lines: string[], node: ExplainNode, place: Place): void {
   if (removed !== undefined && removed > 0) {
     lines.push(`${" ".repeat(inner)}Rows Removed by Filter: ${removed}`);
   }
+  const wholeScans = wholeScansOf(node, run);
+  if (wholeScans > 0) lines.push(`${" ".repeat(inner)}Whole Table Scans: ${wholeScans}`);
   for (const child of node.children) {
     if (child.label === undefined) {
       writeNode(lines, child.node, { ...place, indent: inner, isRoot: false });

@@ -16,6 +16,8 @@ export interface NodeActuals {
   readonly loops: number;
   /** Rows that the node's filter dropped. */
   readonly rowsRemoved?: number | undefined;
+  /** Loops of an index scan that read the whole table instead. */
+  readonly wholeScans?: number | undefined;
 }
 
 /** All that the statement did of one kind so far; what several ranges do at the same time overlaps. */

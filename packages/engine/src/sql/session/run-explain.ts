@@ -1,7 +1,7 @@
 import type { BoundStatement, ExplainStatement } from "#sql/bind/statement.ts";
 import type { QueryPlan } from "#sql/bind/query-plan.ts";
 import { inSteps } from "#sql/execute/pacer.ts";
-import type { NodeMeasure } from "#sql/execute/statement-run.ts";
+import type { NodeMeasure } from "#sql/execute/node-measure.ts";
 import { RowEstimator } from "#sql/optimise/estimate-rows.ts";
 import { optimiseInSteps } from "#sql/optimise/optimise.ts";
 import { explain } from "#sql/plan/explain.ts";
