@@ -1,4 +1,4 @@
-import { SqlError, notSupported } from "#base/errors.ts";
+import { isSqlError, SqlError, notSupported } from "#base/errors.ts";
 import type { Steps } from "#base/steps.ts";
 import { noDefaultSql, type DomainCheck, type DomainDescriptor } from "#catalog/user-type.ts";
 import type {
@@ -144,7 +144,12 @@ function bindCheck(
   const name = conname ?? freeName([domain.name, "", "check"], (one) => taken.has(one));
   const check = { oid: 0, name, conditionSql, validated: skip_validation !== true };
   // What cannot be read back must not be stored.
-  bindStoredCheck(domain, conditionSql, environment.catalog.snapshot);
+  try {
+    bindStoredCheck(domain, conditionSql, environment.catalog.snapshot);
+  } catch (error) {
+    if (!isSqlError(error) || error.condition !== "undefined_function") throw error;
+    throw notSupported("a function that reads the catalog or a setting in the check of a domain");
+  }
   return check;
 }
 

@@ -1,85 +1,98 @@
-import { comparatorFor } from "#sql/types/compare.ts";
 import { oids } from "#sql/types/builtin-types.ts";
-import { SqlArray } from "#sql/types/datum.ts";
+import { comparatorFor, hashKeyFor } from "#sql/types/compare.ts";
+import type { Datum } from "#sql/types/datum.ts";
+import { claimOf, type Among, type Bound, type Claim } from "./claims.ts";
 import type { Expression } from "./expression.ts";
 import { sameExpression } from "./expression-walk.ts";
 import { hasSame } from "./same-items.ts";
-import { boolType, typeRef } from "./type-ref.ts";
 
 /**
  * Whether a condition is true of every row of which all the given ones are. It says no when in doubt: a partial index is
  * then left alone.
  */
 export function isImplied(wanted: Expression, given: readonly Expression[]): boolean {
-  if (given.length > 1 && hasSame(given, wanted)) return true;
-  const condition = simplified(wanted);
-  if (condition.kind === "and") return condition.args.every((arg) => isImplied(arg, given));
-  if (condition.kind === "or" && condition.args.some((arg) => isImplied(arg, given))) return true;
-  return given.some((one) => implies(simplified(one), condition));
+  return hasSame(given, wanted) || follows(claimOf(wanted), given.map(claimOf).flatMap(allParts));
 }
 
-function implies(given: Expression, wanted: Expression): boolean {
-  if (sameExpression(given, wanted)) return true;
-  if (given.kind === "and") return isImplied(wanted, given.args);
-  if (given.kind === "or") return given.args.every((arg) => isImplied(wanted, [arg]));
-  if (wanted.kind === "nullTest" && wanted.negated && needsValue(given, wanted.arg)) {
-    // Rows with a null in them are values, too.
-    return wanted.arg.result.type.kind !== "composite";
-  }
-  const values = valuesOf(given);
-  const wantedValues = valuesOf(wanted);
-  if (wantedValues !== undefined) {
-    if (values === undefined || !sameExpression(values.of, wantedValues.of)) return false;
-    return values.list.every((one) => hasSame(wantedValues.list, one));
-  }
-  const bound = comparisonOf(wanted);
-  if (bound === undefined) return false;
-  if (values !== undefined) {
-    return (
-      sameExpression(values.of, bound.of) &&
-      values.list.every(
-        (one) => one.kind === "constant" && follows({ operator: "=", value: one }, bound),
-      )
-    );
-  }
-  const known = comparisonOf(given);
-  return known !== undefined && sameExpression(known.of, bound.of) && follows(known, bound);
+function allParts(claim: Claim): readonly Claim[] {
+  return claim.kind === "and" ? claim.parts.flatMap(allParts) : [claim];
 }
 
-/** Conditions that are true of the same rows, in one form: `a = true` and `a IS TRUE` are `a`. */
-function simplified(condition: Expression): Expression {
-  if (condition.kind === "booleanTest" && !condition.negated && condition.test !== "unknown") {
-    return condition.test === "true" ? simplified(condition.arg) : negation(condition.arg);
+function follows(wanted: Claim, given: readonly Claim[]): boolean {
+  if (wanted.kind === "and") return wanted.parts.every((part) => follows(part, given));
+  if (wanted.kind === "or" && wanted.parts.some((part) => follows(part, given))) return true;
+  // `a NOT IN (0, 9)` from `a > 0 AND a < 9`.
+  if (wanted.kind === "among" && wanted.negated) {
+    const known = given.filter((one) => isComparable(one, wanted));
+    if (wanted.values.every((value) => known.some((one) => !holdsFor(one, value)))) return true;
   }
-  if (condition.kind === "call" && condition.fn.name === "=" && condition.args.length === 2) {
-    const [left, right] = condition.args;
-    if (left?.result.type.oid !== oids.bool || right?.kind !== "constant") return condition;
-    if (right.value === true) return simplified(left);
-    if (right.value === false) return negation(left);
-  }
-  return condition;
+  return given.some((one) => implies(one, wanted));
 }
 
-/** Its operand stays as it is: `a IS TRUE` is false where `a` is null, and NOT tells the two apart. */
-function negation(arg: Expression): Expression {
-  return { kind: "not", arg, result: boolType };
-}
-
-/** Whether the condition is never true where this expression is null. */
-function needsValue(condition: Expression, expression: Expression): boolean {
-  const needs = (part: Expression): boolean => needsValue(part, expression);
-  switch (condition.kind) {
-    case "and":
-      return condition.args.some(needs);
+function implies(given: Claim, wanted: Claim): boolean {
+  if (given.kind === "or") return given.parts.every((part) => follows(wanted, allParts(part)));
+  switch (wanted.kind) {
     case "or":
-      return condition.args.every(needs);
-    case "nullTest":
-      return condition.negated && isNullWith(condition.arg, expression);
-    case "arrayComparison":
-      return condition.quantifier === "any" && isNullWith(condition.left, expression);
-    default:
-      return isNullWith(condition, expression);
+      // `a = 1 OR a = 2` from `a IN (1, 2)`.
+      if (given.kind !== "among" || given.negated || given.values.length < 2) return false;
+      return given.values.every((value) => follows(wanted, [{ ...given, values: [value] }]));
+    case "null":
+      if (wanted.negated) return needsValue(given, wanted.of);
+      return given.kind === "null" && !given.negated && sameExpression(given.of, wanted.of);
+    case "opaque":
+      if (given.kind !== "opaque" || given.value !== wanted.value) return false;
+      return sameExpression(given.of, wanted.of);
+    case "among":
+    case "bound":
+      if (!isComparable(given, wanted)) return false;
+      if (given.kind === "bound") return wanted.kind === "bound" && isTighter(given, wanted);
+      return !given.negated && given.values.every((value) => holdsFor(wanted, value));
+    case "and":
+      return false;
   }
+}
+
+function isComparable(one: Claim, other: Among | Bound): one is Among | Bound {
+  if (one.kind !== "among" && one.kind !== "bound") return false;
+  return one.typeOid === other.typeOid && sameExpression(one.of, other.of);
+}
+
+const valueSets = new WeakMap<Among, ReadonlySet<unknown>>();
+
+function holdsFor(claim: Among | Bound, value: Datum): boolean {
+  if (claim.kind === "bound") {
+    const beyond = distanceWithin(claim, value);
+    return beyond > 0 || (beyond === 0 && claim.inclusive);
+  }
+  const keyOf = claim.typeOid === oids.int8 ? String : hashKeyFor(claim.typeOid);
+  const keys = valueSets.getOrInsertComputed(
+    claim,
+    () => new Set(claim.values.map((one) => keyOf(one))),
+  );
+  return keys.has(keyOf(value)) !== claim.negated;
+}
+
+function isTighter(given: Bound, wanted: Bound): boolean {
+  if (given.side !== wanted.side) return false;
+  const beyond = distanceWithin(wanted, given.value);
+  return beyond > 0 || (beyond === 0 && (wanted.inclusive || !given.inclusive));
+}
+
+/** Positive for a value on the bound's inner side, 0 for its own. */
+function distanceWithin({ typeOid, value: end, side }: Bound, value: Datum): number {
+  const widened = (one: Datum) =>
+    typeof one === "number" && typeOid === oids.int8 ? BigInt(one) : one;
+  const order = comparatorFor(typeOid)(widened(value), widened(end));
+  return side === "lower" ? order : -order;
+}
+
+/** Whether the claim never holds where this expression is null. */
+function needsValue(claim: Claim, expression: Expression): boolean {
+  if ("parts" in claim || (claim.kind === "null" && !claim.negated)) return false;
+  const { of } = claim;
+  // `x = ANY (a)` is false for an empty array, whatever x is.
+  const isAny = claim.kind === "opaque" && claim.value && of.kind === "arrayComparison";
+  return isNullWith(isAny && of.quantifier === "any" ? of.left : of, expression);
 }
 
 /** Whether one is null wherever the other is. False would not do: NOT makes it true. */
@@ -87,93 +100,4 @@ function isNullWith(one: Expression, other: Expression): boolean {
   if (sameExpression(one, other)) return true;
   if (one.kind === "not" || one.kind === "in") return isNullWith(one.arg, other);
   return one.kind === "call" && one.fn.strict && one.args.some((arg) => isNullWith(arg, other));
-}
-
-/** The values that something may have by `a = 1`, `a IN (1, 2)` or `a = ANY (ARRAY[1, 2])`. */
-function valuesOf(
-  condition: Expression,
-): { readonly of: Expression; readonly list: readonly Expression[] } | undefined {
-  if (condition.kind === "in" && !condition.negated) {
-    return { of: condition.arg, list: condition.items };
-  }
-  const comparison = comparisonOf(condition);
-  if (comparison?.operator === "=") return { of: comparison.of, list: [comparison.value] };
-  if (condition.kind !== "arrayComparison" || condition.quantifier !== "any") return undefined;
-  const { left, array, operator } = condition;
-  if (operator.name !== "=") return undefined;
-  if (array.kind === "array") return { of: left, list: array.items };
-  if (array.kind !== "constant" || !(array.value instanceof SqlArray)) return undefined;
-  const result = typeRef(array.value.elementTypeOid);
-  return {
-    of: left,
-    list: array.value.items.map((value) => ({ kind: "constant", value, result })),
-  };
-}
-
-const commuted = { "=": "=", "<>": "<>", "<": ">", "<=": ">=", ">": "<", ">=": "<=" } as const;
-type Operator = keyof typeof commuted;
-
-interface Comparison {
-  readonly operator: Operator;
-  readonly value: Expression & { readonly kind: "constant" };
-}
-
-/** A comparison of something with a constant. */
-function comparisonOf(
-  condition: Expression,
-): (Comparison & { readonly of: Expression }) | undefined {
-  if (condition.kind !== "call" || condition.syntax !== "operator") return undefined;
-  const [left, right] = condition.args;
-  const { name } = condition.fn;
-  if (!isOperator(name) || left === undefined || right === undefined) return undefined;
-  if (right.kind === "constant") return { operator: name, of: left, value: right };
-  return left.kind === "constant"
-    ? { operator: commuted[name], of: right, value: left }
-    : undefined;
-}
-
-function isOperator(name: string): name is Operator {
-  return name in commuted;
-}
-
-/** Whether the second comparison is true of every value of which the first is. */
-function follows(known: Comparison, wanted: Comparison): boolean {
-  const { oid } = known.value.result.type;
-  if (oid !== wanted.value.result.type.oid) return false;
-  if (known.value.value === null || wanted.value.value === null) return false;
-  const order = comparatorFor(oid)(known.value.value, wanted.value.value);
-  const { operator } = wanted;
-  switch (known.operator) {
-    case "=":
-      return holds(order, operator);
-    case "<>":
-      return operator === "<>" && order === 0;
-    case "<":
-      return order <= 0 && (operator === "<" || operator === "<=" || operator === "<>");
-    case "<=":
-      if (operator === "<=") return order <= 0;
-      return order < 0 && (operator === "<" || operator === "<>");
-    case ">":
-      return order >= 0 && (operator === ">" || operator === ">=" || operator === "<>");
-    case ">=":
-      if (operator === ">=") return order >= 0;
-      return order > 0 && (operator === ">" || operator === "<>");
-  }
-}
-
-function holds(order: number, operator: Operator): boolean {
-  switch (operator) {
-    case "=":
-      return order === 0;
-    case "<>":
-      return order !== 0;
-    case "<":
-      return order < 0;
-    case "<=":
-      return order <= 0;
-    case ">":
-      return order > 0;
-    case ">=":
-      return order >= 0;
-  }
 }

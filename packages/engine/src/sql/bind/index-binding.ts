@@ -3,36 +3,11 @@ import { emptyCatalog, VirtualTables } from "#catalog/snapshot.ts";
 import type { CatalogSnapshot } from "#catalog/snapshot.ts";
 import { builtinFunctionRegistry } from "#sql/types/builtin-functions.ts";
 import { extensions, withExtensions } from "#sql/types/extensions.ts";
-import { defaultFormatSettings, emptyCatalogLookup } from "#sql/types/format-settings.ts";
-import type { EvalContext } from "#sql/types/function.ts";
 import { boundIndex, type BoundIndex } from "./bound-indexes.ts";
 import type { Environment } from "./environment.ts";
+import { indexContext } from "./index-context.ts";
 import { TableExpressions } from "./table-expressions.ts";
 import { withoutText } from "./without-text.ts";
-
-/**
- * What the expressions of indexes are computed under, whatever the settings of the session that changes a row: some
- * functions that count as immutable write numbers, dates or bytes as the session likes them, and the next session has to
- * find the entry again.
- */
-export const indexContext: EvalContext = {
-  format: defaultFormatSettings,
-  catalog: emptyCatalogLookup,
-  transactionTimestamp: 0n,
-  statementTimestamp: 0n,
-  clockMicros: () => 0n,
-  random: () => 0,
-  seedRandom: () => undefined,
-  randomBytes: (length) => new Uint8Array(length),
-  session: {
-    currentUser: "",
-    sessionUser: "",
-    database: "",
-    searchPath: [],
-    backendPid: 0,
-    applicationName: "",
-  },
-};
 
 let environment: Environment | undefined;
 

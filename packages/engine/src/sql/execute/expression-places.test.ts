@@ -12,6 +12,11 @@ beforeAll(async () => {
 const dozen = (item: (at: number) => string, separator = ", "): string =>
   Array.from({ length: 12 }, (_, at) => item(3 * at + 1)).join(separator);
 
+test("the check of a domain has no session to ask", async () => {
+  const text = "CREATE DOMAIN d AS text CHECK (VALUE = current_setting('app.tenant'))";
+  expect(await query(text)).toContain("ERROR: 0A000");
+});
+
 /** Domains and indexes keep their expressions unfolded, and compute them where no statement runs. Each of these holds for 1, and not for 2. */
 test.each([
   "$ IN ('1', '3')",

@@ -1,7 +1,7 @@
 import type { Steps } from "#base/steps.ts";
 import type { TableDescriptor } from "#catalog/descriptor.ts";
 import { generationOf } from "#sql/bind/generated-column.ts";
-import { indexContext } from "#sql/bind/index-binding.ts";
+import { indexContext } from "#sql/bind/index-context.ts";
 import type { Datum } from "#sql/types/datum.ts";
 import { compileExpression } from "./compile-expression.ts";
 import { evaluateInSteps, Frame, type Evaluator } from "./frame.ts";

@@ -9,7 +9,7 @@ import { inputsOf } from "#sql/bind/plan-walk.ts";
 import type { OutputColumn, QueryPlan } from "#sql/bind/query-plan.ts";
 import { boolType } from "#sql/bind/type-ref.ts";
 import { isVolatilePlan } from "#sql/bind/volatility.ts";
-import { withoutWidening } from "#sql/plan/widening.ts";
+import { withoutWidening } from "#sql/bind/widening.ts";
 import type { EvalContext } from "#sql/types/function.ts";
 import { allOf, conjunctsOf } from "./conjuncts.ts";
 import type { RowEstimator } from "./estimate-rows.ts";

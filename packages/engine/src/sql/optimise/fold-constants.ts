@@ -4,6 +4,7 @@ import { withOperandInPlace } from "#sql/bind/case-operand.ts";
 import { partsOf } from "#sql/bind/expression-parts.ts";
 import type {
   ArrayComparison,
+  ArrayConstructor,
   Case,
   Constant,
   Expression,
@@ -13,6 +14,7 @@ import type {
 import { mapChildren, mapSubquery, someExpression } from "#sql/bind/expression-walk.ts";
 import { mapPlanExpressions } from "#sql/bind/plan-walk.ts";
 import type { QueryPlan } from "#sql/bind/query-plan.ts";
+import { arrayOf } from "#sql/types/array-text.ts";
 import { comparatorFor } from "#sql/types/compare.ts";
 import { SqlArray, SqlRecord } from "#sql/types/datum.ts";
 import type { EvalContext, ScalarFunction } from "#sql/types/function.ts";
@@ -22,6 +24,9 @@ import { asAlternatives, asList, negation } from "./plain-conditions.ts";
 
 /** Expressions that have nothing to compute are gone over in one step, up to this many. */
 const stepExpressions = 64;
+
+/** Longer arrays are made when the statement runs, once. */
+const constantItemsMax = 64;
 
 /**
  * Computes what does not depend on rows, parameters or settings. A computation that fails is
@@ -85,7 +90,8 @@ export function foldExpression(
   }
   const entered = expression.kind === "call" ? calls?.enter() : undefined;
   if (typeof entered === "object") return entered;
-  const folded = mapChildren(expression, fold);
+  const foldArgument = (arg: Expression) => asConstantArray(fold(arg));
+  const folded = mapChildren(expression, expression.kind === "call" ? foldArgument : fold);
   switch (folded.kind) {
     case "call":
       if (calls === undefined || entered === undefined) return foldCall(folded, context, undefined);
@@ -123,6 +129,22 @@ export function foldExpression(
     default:
       return folded;
   }
+}
+
+/** `doc #>> ARRAY['a']` is then the expression of an index on `doc #>> '{a}'`, and statistics know what `tags @> ARRAY['a']` asks for. */
+export function asConstantArray(arg: Expression): Expression {
+  if (!isShortArray(arg)) return arg;
+  const values = arg.items.flatMap((item) => (item.kind === "constant" ? [item.value] : []));
+  if (values.length < arg.items.length) return arg;
+  return constant(arg, arrayOf(arg.result.type.elementOid, values));
+}
+
+/** As the argument of a call, it is folded with its items. */
+export function isShortArray(expression: Expression): expression is ArrayConstructor {
+  if (expression.kind !== "array" || expression.items.length > constantItemsMax) return false;
+  return expression.items.every(
+    ({ result }) => result.type.oid === expression.result.type.elementOid,
+  );
 }
 
 /** Nobody computes what EXISTS selects, and the LIMIT 1 that ORMs give it says nothing. */

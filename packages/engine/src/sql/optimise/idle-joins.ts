@@ -2,7 +2,7 @@ import { indexesOf } from "#catalog/descriptor.ts";
 import type { Expression } from "#sql/bind/expression.ts";
 import type { JoinPlan, QueryPlan, ScanPlan } from "#sql/bind/query-plan.ts";
 import { isVolatile, isVolatilePlan } from "#sql/bind/volatility.ts";
-import { withoutWidening } from "#sql/plan/widening.ts";
+import { withoutWidening } from "#sql/bind/widening.ts";
 import { isInteger, oids } from "#sql/types/builtin-types.ts";
 import { conjunctsOf } from "./conjuncts.ts";
 import { readsOnly } from "./expression-facts.ts";

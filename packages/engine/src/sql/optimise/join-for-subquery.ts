@@ -5,7 +5,7 @@ import { mapColumns } from "#sql/bind/expression-walk.ts";
 import { slotOf } from "#sql/bind/plan-steps.ts";
 import type { AggregatePlan, JoinPlan, OutputColumn, QueryPlan } from "#sql/bind/query-plan.ts";
 import { boolType, outputColumn } from "#sql/bind/type-ref.ts";
-import { withoutWidening } from "#sql/plan/widening.ts";
+import { withoutWidening } from "#sql/bind/widening.ts";
 import { allOf } from "./conjuncts.ts";
 import { correlatedRows, isMovable } from "./correlated-rows.ts";
 import type { CorrelatedRows, GroupedShape } from "./correlated-rows.ts";

@@ -1,7 +1,7 @@
 import type { ArrayComparison, Expression, Or } from "#sql/bind/expression.ts";
 import { typeRef } from "#sql/bind/type-ref.ts";
 import { variesWithin } from "#sql/bind/volatility.ts";
-import { integerBytes } from "#sql/plan/widening.ts";
+import { integerBytes } from "#sql/bind/widening.ts";
 import { isInteger, oids } from "#sql/types/builtin-types.ts";
 import { bindCast } from "#sql/types/cast.ts";
 import { SqlArray } from "#sql/types/datum.ts";

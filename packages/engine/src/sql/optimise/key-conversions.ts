@@ -6,7 +6,7 @@
 import { allSteps, stepLength, type Steps } from "#base/steps.ts";
 import type { Call, Expression } from "#sql/bind/expression.ts";
 import { typeRef } from "#sql/bind/type-ref.ts";
-import { integerBytes } from "#sql/plan/widening.ts";
+import { integerBytes } from "#sql/bind/widening.ts";
 import { isInteger, oids } from "#sql/types/builtin-types.ts";
 import {
   microsPerDayBig,

@@ -3,7 +3,7 @@ import { expressionAt } from "#catalog/descriptor.ts";
 import type { Expression } from "#sql/bind/expression.ts";
 import { sameExpression } from "#sql/bind/expression-walk.ts";
 import type { ScanPlan } from "#sql/bind/query-plan.ts";
-import { withoutWidening } from "#sql/plan/widening.ts";
+import { withoutWidening } from "#sql/bind/widening.ts";
 import { indexedExpressions } from "./index-conditions.ts";
 
 /** What the keys of an index are made of, by the ids in its `columnIds`. */

@@ -1,7 +1,6 @@
-import { isSqlError } from "#base/errors.ts";
 import type { Call, Expression } from "#sql/bind/expression.ts";
 import { someExpression } from "#sql/bind/expression-walk.ts";
-import { callSizesFor, evaluateIfQuick, shareOf } from "#sql/types/call-size.ts";
+import { quickValue } from "#sql/types/call-size.ts";
 import { SqlArray, type Datum, type Row } from "#sql/types/datum.ts";
 import type { EvalContext } from "#sql/types/function.ts";
 
@@ -32,19 +31,7 @@ export function knownValue(
     args.push(value);
   }
   if (expression.syntax === "relabel") return args[0];
-  if (expression.fn.strict && args.includes(null)) return null;
-  try {
-    const { fn } = expression;
-    const sizes = callSizesFor(fn, args);
-    // No estimate is worth a long call.
-    return sizes === undefined
-      ? fn.evaluate(args, run.evalContext)
-      : evaluateIfQuick(fn, args, shareOf(args, sizes), run.evalContext);
-  } catch (error) {
-    // Whether it fails is for the run to say.
-    if (isSqlError(error)) return undefined;
-    throw error;
-  }
+  return quickValue(expression.fn, args, run.evalContext);
 }
 
 /** The elements of an array, each as `knownValue` has it; undefined if not even their number is known. */

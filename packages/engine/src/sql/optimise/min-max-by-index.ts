@@ -5,7 +5,7 @@ import { mapInputs } from "#sql/bind/plan-walk.ts";
 import type { AggregatePlan, QueryPlan, ScanPlan } from "#sql/bind/query-plan.ts";
 import { boolType, int8Type } from "#sql/bind/type-ref.ts";
 import { isVolatilePlan } from "#sql/bind/volatility.ts";
-import { withoutWidening } from "#sql/plan/widening.ts";
+import { withoutWidening } from "#sql/bind/widening.ts";
 import { allOf, conjunctsOf } from "./conjuncts.ts";
 import { provideOrder } from "./elide-sorts.ts";
 import { keyParts } from "./key-parts.ts";

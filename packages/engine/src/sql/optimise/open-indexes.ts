@@ -1,7 +1,7 @@
 import type { IndexDescriptor } from "#catalog/descriptor.ts";
 import type { Expression } from "#sql/bind/expression.ts";
 import { sameExpression, someExpression } from "#sql/bind/expression-walk.ts";
-import { indexContext } from "#sql/bind/index-binding.ts";
+import { indexContext } from "#sql/bind/index-context.ts";
 import { parametersOf, withParameterValues } from "#sql/bind/parameter-values.ts";
 import type { ScanPlan } from "#sql/bind/query-plan.ts";
 import type { Row } from "#sql/types/datum.ts";

@@ -1,5 +1,5 @@
 import type { Expression, InList } from "#sql/bind/expression.ts";
-import { withoutWidening } from "#sql/plan/widening.ts";
+import { withoutWidening } from "#sql/bind/widening.ts";
 import type { Datum } from "#sql/types/datum.ts";
 import { conjunctsOf, isBundle } from "./conjuncts.ts";
 import { onlySlot } from "./expression-facts.ts";

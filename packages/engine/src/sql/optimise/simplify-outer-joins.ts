@@ -1,6 +1,6 @@
 import type { Expression } from "#sql/bind/expression.ts";
 import { mapColumns, someExpression } from "#sql/bind/expression-walk.ts";
-import { indexContext } from "#sql/bind/index-binding.ts";
+import { indexContext } from "#sql/bind/index-context.ts";
 import type { JoinPlan, QueryPlan } from "#sql/bind/query-plan.ts";
 import { neverHolds } from "./conjuncts.ts";
 import { failsOften, hasSubquery, rejectsNulls, sizeOf, visitSlots } from "./expression-facts.ts";

@@ -3,7 +3,7 @@ import type { Expression } from "#sql/bind/expression.ts";
 import { childrenOf, mapChildren, someExpression } from "#sql/bind/expression-walk.ts";
 import { mapOwnExpressions } from "#sql/bind/plan-walk.ts";
 import type { QueryPlan } from "#sql/bind/query-plan.ts";
-import { foldExpression } from "#sql/optimise/fold-constants.ts";
+import { asConstantArray, foldExpression, isShortArray } from "#sql/optimise/fold-constants.ts";
 import { visitNodes } from "#sql/plan/visit-nodes.ts";
 import { callSizesFor, evaluateIfQuick, shareOf } from "#sql/types/call-size.ts";
 import { SqlArray, type Datum, type Row } from "#sql/types/datum.ts";
@@ -20,9 +20,8 @@ export interface ConstantPart {
   readonly neutral: boolean | undefined;
 }
 
-/** What the planner computes once it knows all parts of it. */
+/** What the planner computes, beside calls, once it knows all parts of it. */
 const foldedKinds: ReadonlySet<Expression["kind"]> = new Set([
-  "call",
   "and",
   "or",
   "not",
@@ -62,7 +61,11 @@ export function constantParts(plan: QueryPlan): readonly ConstantPart[] {
 function isFixed(expression: Expression): boolean {
   const { kind } = expression;
   if (kind === "constant" || kind === "parameter") return true;
-  if (kind === "call" && expression.fn.volatility !== "immutable") return false;
+  if (kind === "call") {
+    const isFixedArgument = (arg: Expression) =>
+      isShortArray(arg) ? arg.items.every(isFixed) : isFixed(arg);
+    return expression.fn.volatility === "immutable" && expression.args.every(isFixedArgument);
+  }
   return foldedKinds.has(kind) && childrenOf(expression).every(isFixed);
 }
 
@@ -123,7 +126,7 @@ class PartComputer {
       return value === undefined ? child : { kind: "constant", value, result: child.result };
     });
     if (childrenOf(ofConstants).some(({ kind }) => kind !== "constant")) return undefined;
-    const folded = foldExpression(ofConstants, this.#context);
+    const folded = asConstantArray(foldExpression(ofConstants, this.#context));
     return folded.kind === "constant" ? folded.value : undefined;
   }
 }

@@ -1,3 +1,4 @@
+import { isSqlError } from "#base/errors.ts";
 import type { Steps } from "#base/steps.ts";
 import { oids } from "./builtin-types.ts";
 import { evaluateOnThread } from "./call-job.ts";
@@ -248,4 +249,18 @@ function lookedUpArray(fn: ScalarFunction, args: Row): SqlArray | undefined {
   if (left === undefined || right === undefined) return undefined;
   if (fn.name === "&&") return left.itemCount > right.itemCount ? left : right;
   return fn.name === "<@" ? right : left;
+}
+
+/** For plans, which are worth no long call: undefined for one. The same if it fails, since that is for the run to say. */
+export function quickValue(fn: ScalarFunction, args: Row, context: EvalContext): Datum | undefined {
+  if (fn.strict && args.includes(null)) return null;
+  try {
+    const sizes = callSizesFor(fn, args);
+    return sizes === undefined
+      ? fn.evaluate(args, context)
+      : evaluateIfQuick(fn, args, shareOf(args, sizes), context);
+  } catch (error) {
+    if (isSqlError(error)) return undefined;
+    throw error;
+  }
 }

@@ -32,8 +32,8 @@ const actions = ["NO ACTION", "RESTRICT", "CASCADE", "SET NULL", "SET DEFAULT"];
 
 export const typeStatements = [
   "CREATE TYPE mood AS ENUM ('sad', 'ok', 'happy')",
-  "CREATE DOMAIN small_number AS int CHECK (VALUE > -50 AND VALUE < 1000)",
-  "CREATE DOMAIN short_text AS text DEFAULT 'none' CHECK (length(VALUE) < 30)",
+  "CREATE DOMAIN small_number AS int CHECK (VALUE > -50 AND VALUE < 1000 AND VALUE NOT IN (77, 78))",
+  "CREATE DOMAIN short_text AS text DEFAULT 'none' CHECK (length(VALUE) < 30) CHECK (VALUE NOT IN ('x1', 'x2'))",
 ];
 
 /** Tables with columns, defaults, constraints and indexes of all sorts, and views of them. */
@@ -151,6 +151,8 @@ export class RandomTables {
         () => `${column("text")} IS NOT NULL`,
         () => `${column("int")} IS DISTINCT FROM 3`,
         () => `length(${column("text")}) < 20`,
+        () => `${column("int")} NOT IN (3, 4 + 4)`,
+        () => `left(${column("text")}, 1) <> ALL (ARRAY['q', 'z'])`,
         () => `${column("num")} >= 0 OR ${column("bool")}`,
       ],
     };

@@ -18,7 +18,7 @@ import { ScanOperator } from "#sql/execute/scan-operator.ts";
 import { nowOrLater } from "#sql/execute/short-run.ts";
 import type { StatementRun } from "#sql/execute/statement-run.ts";
 import { rowTicks, ticksOfRow } from "#sql/execute/ticks.ts";
-import { withoutWidening } from "#sql/plan/widening.ts";
+import { withoutWidening } from "#sql/bind/widening.ts";
 import { isInteger, oids } from "#sql/types/builtin-types.ts";
 import type { Datum, Row } from "#sql/types/datum.ts";
 import { RightRows } from "./right-rows.ts";

@@ -1,6 +1,6 @@
 import { createHmac } from "node:crypto";
 import type { TableSuccessor } from "#catalog/descriptor.ts";
-import { indexContext } from "#sql/bind/index-binding.ts";
+import { indexContext } from "#sql/bind/index-context.ts";
 import type { EvalContext } from "#sql/types/function.ts";
 
 /**

@@ -1,4 +1,4 @@
-import type { Expression } from "#sql/bind/expression.ts";
+import type { Expression } from "./expression.ts";
 import { isInteger, oids } from "#sql/types/builtin-types.ts";
 
 /** The expression under casts that give every value one that compares like it. */
