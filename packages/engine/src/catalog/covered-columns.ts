@@ -10,10 +10,12 @@ export function coversColumns(
   const { primaryIndex } = table;
   if (index.id === primaryIndex.id || index.method === "gin") return false;
   const { columnIds, includedColumnIds } = index;
-  const covered =
+  const own =
     includedColumnIds === undefined
-      ? [...readableColumnIds(table, index), ...readableColumnIds(table, primaryIndex)]
-      : [...columnIds, ...includedColumnIds, ...primaryIndex.columnIds];
+      ? readableColumnIds(table, index)
+      : [...columnIds, ...includedColumnIds];
+  // INCLUDE makes no copy of the primary key's columns, so these have to be read from its bytes.
+  const covered = [...own, ...readableColumnIds(table, primaryIndex)];
   return wanted.every((id) => covered.includes(id));
 }
 

@@ -39,6 +39,13 @@ const statements = Object.entries(values).flatMap(([type, value]) => [
   ]),
   "SELECT id, d, v::text FROM t WHERE d IS NULL ORDER BY id + 0",
   "DROP TABLE t",
+  `CREATE TABLE t (w ${type}, id int, a int, b int, PRIMARY KEY (w, id))`,
+  "CREATE INDEX ON t (a) INCLUDE (b)",
+  `INSERT INTO t SELECT (${value})::${type}, g, g % 3, g FROM generate_series(1, 9) g`,
+  "UPDATE t SET b = -b WHERE a = 1",
+  "DELETE FROM t WHERE a = 2",
+  "SELECT w::text, id, b FROM t WHERE a >= 0 ORDER BY id + 0",
+  "DROP TABLE t",
 ]);
 
 const oneValue = {
