@@ -20,7 +20,7 @@ export class AggregateStage {
   readonly #groups: Expression[];
   readonly #groupCount: number;
   readonly #writtenCount: number;
-  readonly #sets: readonly (readonly number[])[] | undefined;
+  #sets: readonly (readonly number[])[] | undefined;
   readonly #aggregates: AggregateCall[] = [];
   /** pending index → place among aggregates or grouping calls. */
   readonly #aggregatePlaces = new Map<number, number>();
@@ -70,7 +70,7 @@ export class AggregateStage {
       kind: "aggregate",
       input,
       groups: this.#groups.map(place),
-      dependentFrom: this.#writtenCount,
+      dependentFrom: this.#sets === undefined ? this.#writtenCount : this.#groupCount,
       groupingSets: this.#sets,
       aggregates: this.#aggregates,
       groupingCalls: this.#groupingCalls,
@@ -167,7 +167,6 @@ export class AggregateStage {
   }
 
   #addDependentColumns(): void {
-    if (this.#sets !== undefined) return;
     for (const relation of this.#scope.relations) {
       const { table } = relation;
       if (table === undefined) continue;
@@ -175,13 +174,20 @@ export class AggregateStage {
       const isGrouped = (columnId: number): boolean => {
         const index = table.columns.findIndex((column) => column.id === columnId);
         const column = relation.columns[index];
-        return column !== undefined && !column.hidden && hasSame(this.#groups, column.expression);
+        return column !== undefined && !column.hidden && this.#isInAllSets(column.expression);
       };
       if (!keyIds.every(isGrouped)) continue;
       for (const column of relation.columns) {
-        if (!hasSame(this.#groups, column.expression)) this.#groups.push(column.expression);
+        if (hasSame(this.#groups, column.expression)) continue;
+        const place = this.#groups.push(column.expression) - 1;
+        this.#sets &&= this.#sets.map((set) => [...set, place]);
       }
     }
+  }
+
+  #isInAllSets(expression: Expression): boolean {
+    const place = placeOfSame(this.#groups, expression);
+    return place !== -1 && (this.#sets?.every((set) => set.includes(place)) ?? true);
   }
 }
 

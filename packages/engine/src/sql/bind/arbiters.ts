@@ -1,23 +1,19 @@
 import { SqlError } from "#base/errors.ts";
-import { expressionAt, isUniqueIndex, indexesOf } from "#catalog/descriptor.ts";
-import type { IndexDescriptor, TableDescriptor } from "#catalog/descriptor.ts";
+import { isUniqueIndex, indexesOf } from "#catalog/descriptor.ts";
+import type { IndexDescriptor } from "#catalog/descriptor.ts";
 import type { IndexElem, InferClause, RangeVar } from "#sql/parse/ast.ts";
 import { clauses } from "./bind-context.ts";
 import { boundIndex } from "./bound-indexes.ts";
+import { fitsTarget, hasColumnsOf, noArbiter } from "./conflict-target.ts";
 import type { Environment } from "./environment.ts";
 import type { Expression } from "./expression.ts";
 import { bindCondition, bindExpression } from "./expression-binding.ts";
-import { sameExpression } from "./expression-walk.ts";
-import { isImplied } from "./implied-condition.ts";
 import type { ModifyTarget } from "./modify-target.ts";
+import { parametersOf } from "./parameter-values.ts";
+import type { ConflictTarget, OnConflict } from "./query-plan.ts";
 import { Scope } from "./scope.ts";
 
-/** What ON CONFLICT (…) WHERE … asks of an index. */
-interface Target {
-  readonly columnIds: ReadonlySet<number>;
-  readonly expressions: readonly Expression[];
-  readonly where: Expression | undefined;
-}
+type Arbiters = Omit<OnConflict, "action">;
 
 /** The unique indexes that the conflict target means; none: there is no target. */
 export function bindArbiters(
@@ -25,14 +21,14 @@ export function bindArbiters(
   modified: ModifyTarget,
   infer: InferClause | undefined,
   relation: RangeVar,
-): readonly number[] {
+): Arbiters {
   const { table } = modified;
   const unique = indexesOf(table).filter(
     (index) => isUniqueIndex(index) && index.isBuilding !== true,
   );
   if (infer === undefined) {
     requireImmediate(unique);
-    return [];
+    return { indexIds: [] };
   }
   if (infer.conname !== undefined) {
     const index = unique.find((one) => one.isConstraint && one.name === infer.conname);
@@ -43,17 +39,27 @@ export function bindArbiters(
     );
   }
   const target = bindTarget(environment, modified, infer, relation);
-  const matching = unique.filter((index) => isMeant(environment, table, index, target));
-  if (matching.length > 0) return idsOf(matching);
-  throw new SqlError(
-    "invalid_column_reference",
-    "there is no unique or exclusion constraint matching the ON CONFLICT specification",
+  const candidates = unique.filter((index) => hasColumnsOf(index, target));
+  const matching = candidates.filter((index) =>
+    fitsTarget(
+      boundIndex(() => environment, table, index),
+      target,
+    ),
   );
+  const { expressions, where } = target;
+  // ORMs send the 'open' of WHERE status = 'open' as a parameter.
+  const isOpen = parametersOf(where ? [...expressions, where] : expressions).length > 0;
+  if (isOpen && matching.length < candidates.length) {
+    requireImmediate(matching);
+    return { indexIds: candidates.map(({ id }) => id), openTarget: target };
+  }
+  if (matching.length === 0) throw noArbiter();
+  return idsOf(matching);
 }
 
-function idsOf(indexes: readonly IndexDescriptor[]): readonly number[] {
+function idsOf(indexes: readonly IndexDescriptor[]): Arbiters {
   requireImmediate(indexes);
-  return indexes.map(({ id }) => id);
+  return { indexIds: indexes.map(({ id }) => id) };
 }
 
 /** Whether a row breaks a deferrable constraint is known when its transaction ends. */
@@ -70,7 +76,7 @@ function bindTarget(
   { table, named, item }: ModifyTarget,
   infer: InferClause,
   relation: RangeVar,
-): Target {
+): ConflictTarget {
   const position = environment.position(infer.location);
   const { relations, columns } = item(relation);
   const scope = new Scope(undefined, undefined);
@@ -97,7 +103,7 @@ function bindTarget(
   }
   const context = { environment, scope, clause: clauses.onConflictPredicate };
   const where = infer.whereClause && bindCondition(context, infer.whereClause, "WHERE");
-  return { columnIds, expressions, where };
+  return { columnIds: [...columnIds], expressions, where };
 }
 
 function refuseOrder({ ordering, nulls_ordering }: IndexElem, position: number | undefined): void {
@@ -117,23 +123,4 @@ function refuseOrder({ ordering, nulls_ordering }: IndexElem, position: number |
       { position },
     );
   }
-}
-
-/** Whether the index has just these columns and expressions, and all rows that the target speaks of. */
-function isMeant(
-  environment: Environment,
-  table: TableDescriptor,
-  index: IndexDescriptor,
-  { columnIds, expressions, where }: Target,
-): boolean {
-  const ownIds = index.columnIds.filter((id) => expressionAt(index, id) === undefined);
-  if (ownIds.length !== columnIds.size || !ownIds.every((id) => columnIds.has(id))) return false;
-  const own = boundIndex(() => environment, table, index);
-  const isWithin = (some: readonly Expression[], all: readonly Expression[]): boolean =>
-    some.every((one) => all.some((other) => sameExpression(one, other)));
-  if (!isWithin(own.expressions, expressions) || !isWithin(expressions, own.expressions)) {
-    return false;
-  }
-  if (own.predicate === undefined) return true;
-  return where !== undefined && isImplied(own.predicate, [where]);
 }

@@ -12,6 +12,7 @@ import { aggregateLabel } from "./deparse.ts";
 import type { AggregateCall, Expression } from "./expression.ts";
 import { mapChildren, mapSubquery, sameExpressions, someExpression } from "./expression-walk.ts";
 import { visitOuterColumns, visitOuterOfExpression } from "./outer-columns.ts";
+import { placeOfSame } from "./same-items.ts";
 import type { Scope } from "./scope.ts";
 import { clauses } from "./bind-context.ts";
 import type { Clause, BindContext } from "./bind-context.ts";
@@ -77,7 +78,12 @@ export function aggregateCall(
   const distinct = node.agg_distinct === true;
   const orderBy =
     fn.orderedSet === undefined
-      ? (node.agg_order ?? []).map((item) => bindSortKey(inner, item, args))
+      ? (node.agg_order ?? []).map((item) => {
+          // As in PostgreSQL, a key that is an argument has the type that the aggregate takes, such as text for varchar.
+          const key = bindSortKey(inner, item, args);
+          const argument = args[placeOfSame(request.args, key.expression)];
+          return argument === undefined ? key : { ...key, expression: argument };
+        })
       : orderedSetKeys(inner, node, args);
   if (distinct) {
     for (const arg of args) {

@@ -164,7 +164,7 @@ function comparedWith(of: Expression, typeOid: number): Compared | undefined {
 }
 
 /** Undefined unless it is made of constants alone. The conditions of ON CONFLICT are not folded. */
-function valueOf(expression: Expression): Datum | undefined {
+export function valueOf(expression: Expression): Datum | undefined {
   if (expression.kind === "constant") return expression.value;
   if (expression.kind === "array") {
     const { elementOid } = expression.result.type;

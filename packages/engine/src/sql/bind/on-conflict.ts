@@ -21,8 +21,8 @@ export function bindOnConflict(
   },
 ): OnConflict {
   const { target, relation, request } = insert;
-  const indexIds = bindArbiters(environment, target, clause.infer, relation);
-  if (clause.action !== "ONCONFLICT_UPDATE") return { indexIds, action: { kind: "nothing" } };
+  const arbiters = bindArbiters(environment, target, clause.infer, relation);
+  if (clause.action !== "ONCONFLICT_UPDATE") return { ...arbiters, action: { kind: "nothing" } };
   if (clause.infer === undefined) {
     throw new SqlError(
       "syntax_error",
@@ -53,5 +53,5 @@ export function bindOnConflict(
           clause.whereClause,
           "WHERE",
         );
-  return { indexIds, action: { kind: "update", assignments, where } };
+  return { ...arbiters, action: { kind: "update", assignments, where } };
 }

@@ -412,9 +412,18 @@ export interface TableCheck {
   readonly isOfView?: boolean;
 }
 
+/** What ON CONFLICT (…) WHERE … asks of an index. */
+export interface ConflictTarget {
+  readonly columnIds: readonly number[];
+  readonly expressions: readonly Expression[];
+  readonly where: Expression | undefined;
+}
+
 export interface OnConflict {
   /** The arbiter indexes; empty with DO NOTHING means any unique index. */
   readonly indexIds: readonly number[];
+  /** Set where the values of its parameters tell which of those indexes it means. */
+  readonly openTarget?: ConflictTarget;
   readonly action:
     | { readonly kind: "nothing" }
     | {

@@ -2,7 +2,9 @@ import { andThen, type Eventual } from "#base/and-then.ts";
 import { assert } from "#base/assert.ts";
 import { keyString } from "#base/bytes.ts";
 import { SqlError } from "#base/errors.ts";
-import { readsColumn } from "#catalog/descriptor.ts";
+import { indexesOf, readsColumn, type IndexDescriptor } from "#catalog/descriptor.ts";
+import { fitsTarget, noArbiter, withValuesOfRun } from "#sql/bind/conflict-target.ts";
+import { expressionsOf } from "#sql/bind/index-binding.ts";
 import type { InsertPlan } from "#sql/bind/query-plan.ts";
 import type { Row } from "#sql/types/datum.ts";
 import { batchBytesMax } from "./batch-bytes.ts";
@@ -66,6 +68,7 @@ export class CheckedInsert {
   readonly #update: CompiledUpdate | undefined;
   /** Proposed rows for which an index has no entry, and why. That is an error only if they are inserted. */
   #unindexable: WeakMap<EncodedRow, SqlError> | undefined;
+  readonly #arbitersOfRuns = new WeakMap<StatementRun, readonly IndexDescriptor[]>();
   /** A proposed row need not be one of the view unless it is inserted. */
   readonly checksViewsLast: boolean;
 
@@ -89,7 +92,7 @@ export class CheckedInsert {
     const entries: IndexEntry[] = [];
     try {
       for (const one of codec.secondary) {
-        if (!one.index.unique || !this.#isArbiter(one.index.id)) continue;
+        if (!one.index.unique || !this.#isArbiter(one.index.id, run)) continue;
         const index = new IndexEntries(codec, [one]);
         await index.prepare(row, run);
         entries.push(...index.of(row, key, run));
@@ -181,7 +184,7 @@ export class CheckedInsert {
     view: KeyView,
   ): Eventual<void> {
     const { table } = this.#plan;
-    return table.secondaryIndexes.some(({ id, unique }) => unique && this.#isArbiter(id))
+    return table.secondaryIndexes.some(({ id, unique }) => unique && this.#isArbiter(id, view.run))
       ? view.loadWithRows(keys, table, () => this.#keysNamedByEntries(rows, view))
       : view.load(keys, table);
   }
@@ -253,16 +256,28 @@ export class CheckedInsert {
   #findConflict(proposed: EncodedRow, view: KeyView): IndexEntry | "primary" | undefined {
     const { table, onConflict } = this.#plan;
     if (onConflict === undefined) return undefined;
-    if (this.#isArbiter(table.primaryIndex.id) && view.has(proposed.primary)) return "primary";
+    if (this.#isArbiter(table.primaryIndex.id, view.run) && view.has(proposed.primary))
+      return "primary";
     for (const entry of proposed.entries) {
-      if (entry.isUnique && this.#isArbiter(entry.codec.index.id) && view.has(entry)) return entry;
+      if (entry.isUnique && this.#isArbiter(entry.codec.index.id, view.run) && view.has(entry))
+        return entry;
     }
     return undefined;
   }
 
-  #isArbiter(indexId: number): boolean {
-    const indexIds = this.#plan.onConflict?.indexIds;
-    return indexIds !== undefined && (indexIds.length === 0 || indexIds.includes(indexId));
+  #isArbiter(indexId: number, run: StatementRun): boolean {
+    const { onConflict, table } = this.#plan;
+    if (onConflict === undefined) return false;
+    const { indexIds, openTarget } = onConflict;
+    if (openTarget === undefined) return indexIds.length === 0 || indexIds.includes(indexId);
+    const ofRun = this.#arbitersOfRuns.getOrInsertComputed(run, () => {
+      const target = withValuesOfRun(openTarget, run.parameters);
+      return indexesOf(table).filter(
+        (index) => indexIds.includes(index.id) && fitsTarget(expressionsOf(table, index), target),
+      );
+    });
+    if (ofRun.length === 0) throw noArbiter();
+    return ofRun.some(({ id }) => id === indexId);
   }
 
   /** Undefined when WHERE lets the existing row be. */

@@ -21,7 +21,7 @@ const unchecked: ReadOptions = { mayWithhold: true, isUnchecked: true };
  * but keeps only some megabytes of long values. The others are read again for whoever needs them.
  */
 export class KeyView {
-  readonly #run: StatementRun;
+  readonly run: StatementRun;
   readonly #strength: KeyLockStrength;
   #read: Map<string, Uint8Array> | undefined;
   /** Keys that `keepFree` found free. Other loads forget such keys, because most are never asked for again. */
@@ -33,7 +33,7 @@ export class KeyView {
 
   /** With `noKeyUpdate`, others may go on referring to the keys that it locks. */
   constructor(run: StatementRun, strength: KeyLockStrength = "update") {
-    this.#run = run;
+    this.run = run;
     this.#strength = strength;
   }
 
@@ -42,7 +42,7 @@ export class KeyView {
    * them, if the statement does that, so that another transaction's row is waited for.
    */
   load(keys: readonly NamedKey[], table: TableDescriptor): Eventual<void> {
-    return this.#run.locksWrites ? andThen(this.#lock(keys, table, {}), nothing) : this.look(keys);
+    return this.run.locksWrites ? andThen(this.#lock(keys, table, {}), nothing) : this.look(keys);
   }
 
   /** For keys that were loaded, and may be loaded again one by one. That takes no request then, even for those that are free. */
@@ -59,7 +59,7 @@ export class KeyView {
     table: TableDescriptor,
     rowsOf: () => readonly NamedKey[],
   ): Promise<void> {
-    if (!this.#run.locksWrites) return andThen(this.look(keys), () => this.look(rowsOf()));
+    if (!this.run.locksWrites) return andThen(this.look(keys), () => this.look(rowsOf()));
     for (let attempt = 1; ; attempt++) {
       const wantsMark = attempt <= givingWayMax;
       const entries = await this.#lock(keys, table, { wantsMark });
@@ -71,7 +71,7 @@ export class KeyView {
 
   /** Like `load`, for the only key of a row that is changed if it is there. Where others have locked that, it queues behind them. */
   loadToChange(key: NamedKey, table: TableDescriptor, takesPending: boolean): Eventual<void> {
-    const run = this.#run;
+    const run = this.run;
     if (!run.locksWrites && !run.transaction.isContended(key.key)) return this.look([key]);
     return andThen(this.#lock([key], table, { takesPending }), nothing);
   }
@@ -79,7 +79,7 @@ export class KeyView {
   /** Like `load`, without locks. `isUnchecked`: as in ReadOptions. */
   look(keys: readonly NamedKey[], isUnchecked = false): Eventual<void> {
     const options = isUnchecked ? unchecked : checked;
-    return this.#load(keys, (wanted) => this.#run.getMany(wanted, options));
+    return this.#load(keys, (wanted) => this.run.getMany(wanted, options));
   }
 
   /** Of a key that was loaded, or written by the statement. */
@@ -101,7 +101,7 @@ export class KeyView {
   }
 
   #find(key: NamedKey): Uint8Array | undefined {
-    const pending = this.#run.writes.find(key);
+    const pending = this.run.writes.find(key);
     return pending === null ? this.#read?.get(key.name) : pending;
   }
 
@@ -127,7 +127,7 @@ export class KeyView {
     } as const;
     let answer: LockedKeys | undefined;
     const loading = this.#load(keys, (wanted) =>
-      andThen(this.#run.lock(wanted, request), (locked) => (answer = locked).values),
+      andThen(this.run.lock(wanted, request), (locked) => (answer = locked).values),
     );
     return andThen(loading, () => answer);
   }
@@ -140,7 +140,7 @@ export class KeyView {
       (key) =>
         this.#read?.has(key.name) !== true &&
         this.#free?.has(key.name) !== true &&
-        !this.#run.writes.has(key),
+        !this.run.writes.has(key),
     );
     if (wanted.length === 0) return undefined;
     return andThen(read(wanted.map(({ key }) => key)), (values) => {
@@ -159,7 +159,7 @@ export class KeyView {
     const withheld = this.#withheld ?? [];
     const wanted = withheld.slice(withheld.findIndex((key) => key.name === name));
     const keys = wanted.map(({ key }) => key);
-    const values = await this.#run.getMany(keys, { mayShorten: true });
+    const values = await this.run.getMany(keys, { mayShorten: true });
     this.#readAgain = new Map(values.map((value, at) => [wanted[at]?.name ?? "", value]));
     return values[0];
   }

@@ -60,6 +60,30 @@ test("a parameter of the column's own width makes an index fit", async () => {
   expect(await query("EXPLAIN EXECUTE p (3)")).not.toContain("using part");
 });
 
+test("the parameters of a conflict target choose its index in each run", async () => {
+  await query(`CREATE TABLE mail (id serial PRIMARY KEY, address text, kind text, doc jsonb);
+    CREATE UNIQUE INDEX ON mail (address) WHERE kind = 'home';
+    CREATE UNIQUE INDEX ON mail (address) WHERE kind = 'work';
+    CREATE UNIQUE INDEX ON mail ((doc ->> 'key'));
+    PREPARE by_kind AS INSERT INTO mail (address, kind) VALUES ('a', $1)
+      ON CONFLICT (address) WHERE kind = $2 DO UPDATE SET address = 'a' RETURNING id;
+    PREPARE by_key AS INSERT INTO mail (doc) VALUES ('{"key": 1}') ON CONFLICT ((doc ->> $1)) DO NOTHING`);
+  const runs = {
+    "by_kind ('home', 'home')": "id\n1\nINSERT 0 1",
+    "by_kind ('work', 'work')": "id\n2\nINSERT 0 1",
+    "by_kind ('home', lower('HOME'))": "id\n1\nINSERT 0 1",
+    "by_kind ('home', 'work')": "ERROR: 23505",
+    "by_kind ('home', 'other')": "ERROR: 42P10",
+    "by_kind ('home', NULL)": "ERROR: 42P10",
+    "by_key ('key')": "INSERT 0 1",
+    "by_key ('k' || 'ey')": "INSERT 0 0",
+    "by_key ('other')": "ERROR: 42P10",
+  };
+  for (const [run, answer] of Object.entries(runs)) {
+    expect(await query(`EXECUTE ${run}`), run).toContain(answer);
+  }
+});
+
 test("an index on a path serves that path as an ARRAY of parameters", async () => {
   await query(`CREATE TABLE docs (id int PRIMARY KEY, doc jsonb);
     CREATE INDEX by_path ON docs ((doc #>> '{a,b}'));

@@ -12,3 +12,5 @@ SELECT DISTINCT ON (ROW(1, 'a')) id FROM d ORDER BY ROW(1, 'a'), id;
 SELECT DISTINCT ON (n = ANY ('{1,2}'::int[])) id FROM d ORDER BY n = ANY ('{1,2}'::int[]), id;
 SELECT DISTINCT ON ('{{1,2}}'::int[]) id FROM d ORDER BY '{{1},{2}}'::int[], id;
 SELECT j = '{"a": 1}'::jsonb, count(*) FROM d GROUP BY j = '{"a": 1}'::jsonb ORDER BY 1, 2;
+-- The aggregate takes a text, and its key is the column as it is.
+SELECT string_agg(DISTINCT v, ',' ORDER BY v DESC) FROM (SELECT t::varchar(9) AS v FROM d) x;

@@ -110,3 +110,8 @@ CREATE VIEW moved AS SELECT (SELECT sum((SELECT l.a))) FROM lefts l;
 TABLE moved;
 PREPARE by_note AS INSERT INTO dated (note) SELECT $1 FROM lefts GROUP BY ROLLUP ($1) ORDER BY $1 RETURNING note;
 EXECUTE by_note ('z');
+-- A primary key that is in each grouping set stands for its row.
+CREATE TABLE shelves (id int PRIMARY KEY, label text, floor int);
+INSERT INTO shelves VALUES (1, 'a', 1), (2, 'b', 1);
+SELECT label, floor, count(*) FROM shelves GROUP BY id, ROLLUP (floor) ORDER BY 1, 2;
+SELECT label FROM shelves GROUP BY ROLLUP (id);
