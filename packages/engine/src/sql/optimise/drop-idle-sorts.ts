@@ -1,3 +1,4 @@
+import type { Expression } from "#sql/bind/expression.ts";
 import { mapInputs } from "#sql/bind/plan-walk.ts";
 import type { QueryPlan, SortPlan } from "#sql/bind/query-plan.ts";
 import { isVolatile } from "#sql/bind/volatility.ts";
@@ -19,10 +20,22 @@ function withoutConstantKeys(sort: SortPlan): QueryPlan {
   if (input.kind !== "project") return sort;
   const keys = sort.keys.filter(
     ({ expression }) =>
-      expression.kind !== "column" || input.expressions[expression.slot]?.kind !== "constant",
+      expression.kind !== "column" || !isConstant(input.expressions[expression.slot]),
   );
   if (keys.length === sort.keys.length) return sort;
   return keys.length === 0 ? input : { ...sort, keys };
+}
+
+/** `(SELECT 1)` is what some ORMs write where their dialect wants an ORDER BY. */
+function isConstant(key: Expression | undefined): boolean {
+  if (key?.kind !== "subquery") return key?.kind === "constant";
+  const { mode, plan } = key;
+  return (
+    mode === "scalar" &&
+    plan.kind === "project" &&
+    plan.input.kind === "values" &&
+    plan.expressions.every(isConstant)
+  );
 }
 
 function unsorted(plan: QueryPlan): QueryPlan {

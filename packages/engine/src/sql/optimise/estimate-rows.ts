@@ -5,6 +5,7 @@ import {
   type TableStatistics,
 } from "#catalog/statistics.ts";
 import type { Expression } from "#sql/bind/expression.ts";
+import { isImplied } from "#sql/bind/implied-condition.ts";
 import { pushesLeftRow } from "#sql/bind/plan-walk.ts";
 import type {
   FilterPlan,
@@ -25,6 +26,7 @@ import {
   type KeysEstimate,
   givesBounds,
 } from "./estimate-keys.ts";
+import { onlySlot } from "./expression-facts.ts";
 import { functionRows } from "./function-rows.ts";
 import { hasKeyIn } from "./idle-joins.ts";
 import { conditionsBeyond, predicateOf } from "./index-conditions.ts";
@@ -196,14 +198,14 @@ export class RowEstimator {
       case "aggregate": {
         if (plan.groups.length === 0) return 1;
         const { input, groups, groupingSets = [[...groups.keys()]] } = plan;
-        const slots = groups.map(slotOf);
-        const groupsOf = (set: readonly number[]): number | undefined =>
-          this.#groups(
-            input,
-            set.map((at) => slots[at]),
-          );
         const unknown = this.rows(input) * guess.groupShare;
-        return groupingSets.reduce((sum, set) => sum + (groupsOf(set) ?? unknown), 0);
+        const groupsOf = (set: readonly number[]): number => {
+          const keys = set.flatMap((at) => groups[at] ?? []);
+          // An expression has no more values than its column.
+          const ofColumns = () => this.#groups(input, keys.map(onlySlot)) ?? Infinity;
+          return this.#groups(input, keys.map(slotOf)) ?? Math.min(unknown, ofColumns());
+        };
+        return groupingSets.reduce((sum, set) => sum + groupsOf(set), 0);
       }
       case "distinct": {
         const slots = plan.on?.map(slotOf) ?? [...plan.columns.keys()];
@@ -254,8 +256,15 @@ export class RowEstimator {
       this.tableRows(table) === undefined
         ? conjunctsOf(filter)
         : conditionsBeyond(scan, indexOf(scan));
-    const rest = allOf(conditions.filter((one) => !answered.has(one) && !givesBounds(one, scan)));
-    return read * this.#selectivity(rest, scan);
+    const rest = conditions.filter((one) => !answered.has(one) && !givesBounds(one, scan));
+    const share = this.#selectivity(allOf(rest), scan);
+    if (rest.length === 0 || this.tableRows(table) === undefined) return read * share;
+    // `state = 'new'` picks among the rows of an index on `state <> 'done'`, and not among all.
+    const wider = conjunctsOf(predicateOf(scan, indexOf(scan))).filter((one) =>
+      isImplied(one, rest),
+    );
+    const widerShare = this.#selectivity(allOf(wider), scan);
+    return share >= widerShare ? read : (read * share) / widerShare;
   }
 
   #joinRows(join: JoinPlan): number {

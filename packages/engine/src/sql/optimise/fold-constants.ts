@@ -20,6 +20,7 @@ import { SqlArray, SqlRecord } from "#sql/types/datum.ts";
 import type { EvalContext, ScalarFunction } from "#sql/types/function.ts";
 import { isArrayType } from "#sql/types/type.ts";
 import { ConstantCalls } from "./constant-calls.ts";
+import { isCastToEnum, knownValue } from "./known-values.ts";
 import { asAlternatives, asList, negation } from "./plain-conditions.ts";
 
 /** Expressions that have nothing to compute are gone over in one step, up to this many. */
@@ -191,7 +192,14 @@ function foldCall(
     if (call.args.some(fails)) return call;
     return call.fn.volatility === "volatile" ? call : constant(call, null);
   }
-  if (call.fn.volatility !== "immutable") return call;
+  if (call.fn.volatility !== "immutable") {
+    // A label that does not exist is an error only where the run comes to it.
+    const member =
+      isCastToEnum(call) && call.args[0]?.kind === "constant"
+        ? knownValue(call, { evalContext: context })
+        : undefined;
+    return member === undefined ? call : constant(call, member);
+  }
   const values: Constant["value"][] = [];
   for (const arg of call.args) {
     if (arg.kind !== "constant") return call;

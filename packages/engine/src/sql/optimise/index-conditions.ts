@@ -7,7 +7,6 @@ import { expressionsOf } from "#sql/bind/index-binding.ts";
 import { indexContext } from "#sql/bind/index-context.ts";
 import { mapInputs } from "#sql/bind/plan-walk.ts";
 import type { QueryPlan, ScanPlan } from "#sql/bind/query-plan.ts";
-import { hasSame } from "#sql/bind/same-items.ts";
 import { oids } from "#sql/types/builtin-types.ts";
 import { allOf, conjunctsOf } from "./conjuncts.ts";
 import { foldExpression } from "./fold-constants.ts";
@@ -81,12 +80,12 @@ export function dropImplied(plan: QueryPlan): QueryPlan {
   return { ...plan, filter: allOf(rest), wide };
 }
 
-/** Those of the scan's filter that are no part of the index's predicate. */
+/** Those of the scan's filter that do not follow from the index's predicate. */
 export function conditionsBeyond(scan: ScanPlan, index: IndexDescriptor): readonly Expression[] {
   const conditions = conjunctsOf(scan.filter);
   if (index.predicate === undefined) return conditions;
   const known = conditionsOf(scan, index).filter((condition) => condition !== undefined);
-  return conditions.filter((one) => !hasSame(known, one));
+  return conditions.filter((one) => !isImplied(one, known));
 }
 
 /** What the rows of a partial index satisfy, over the scan's row. */

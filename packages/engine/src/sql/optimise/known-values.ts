@@ -57,6 +57,11 @@ export function isNeverKnown(expression: Expression): boolean {
   );
 }
 
+/** `CAST($1::text AS status)`, as Prisma writes each label. What it gives changes only with the schema, which no plan outlives. */
+export function isCastToEnum({ syntax, result }: Call): boolean {
+  return syntax === "cast" && result.type.category === "E";
+}
+
 /** What patterns are made with, and the bounds of keys. */
 const cheapFunctions: ReadonlySet<string> = new Set([
   "lower",
@@ -71,9 +76,10 @@ const cheapFunctions: ReadonlySet<string> = new Set([
 ]);
 
 /** Operators and casts, and what tells the time, as in `now() - interval '1 day'`. Most other functions may take long. */
-function isCheap({ fn, syntax, result, args }: Call): boolean {
+function isCheap(call: Call): boolean {
+  const { fn, syntax, result, args } = call;
   if (fn.volatility === "volatile" || fn.readsCatalog === true) return false;
-  if (result.type.category === "D") return true;
+  if (result.type.category === "D" || isCastToEnum(call)) return true;
   if (syntax === "domain" || (syntax === "function" && !cheapFunctions.has(fn.name))) return false;
   return fn.volatility === "immutable" || args.every((arg) => arg.result.type.category === "D");
 }

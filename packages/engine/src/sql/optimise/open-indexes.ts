@@ -1,10 +1,10 @@
 import type { IndexDescriptor } from "#catalog/descriptor.ts";
 import type { Expression } from "#sql/bind/expression.ts";
 import { sameExpression, someExpression } from "#sql/bind/expression-walk.ts";
-import { indexContext } from "#sql/bind/index-context.ts";
 import { parametersOf, withParameterValues } from "#sql/bind/parameter-values.ts";
 import type { ScanPlan } from "#sql/bind/query-plan.ts";
 import type { Row } from "#sql/types/datum.ts";
+import type { EvalContext } from "#sql/types/function.ts";
 import { allOf, conjunctsOf } from "./conjuncts.ts";
 import { hasSubquery, readsAny, visitSlots } from "./expression-facts.ts";
 import { foldExpression } from "./fold-constants.ts";
@@ -17,7 +17,7 @@ import { hasAllRows, indexedExpressions, unprovenConditions } from "./index-cond
 export interface OpenIndex {
   /** Their numbers. */
   readonly parameters: readonly number[];
-  fits(values: Row): boolean;
+  fits(values: Row, context: EvalContext): boolean;
 }
 
 export function openIndexes(scan: ScanPlan): readonly OpenIndex[] {
@@ -48,9 +48,9 @@ function byPredicate(
     for (const one of related) deciding.add(one);
   }
   if (deciding.size === 0) return [];
-  const fits = (values: Row): boolean => {
+  const fits: OpenIndex["fits"] = (values, context) => {
     const known = conjunctsOf(scan.filter).map((one) =>
-      deciding.has(one) ? withValues(one, values) : one,
+      deciding.has(one) ? withValues(one, values, context) : one,
     );
     return hasAllRows({ ...scan, filter: allOf(known) }, index);
   };
@@ -66,7 +66,8 @@ function byExpression(
   for (const { expression } of indexedExpressions(scan, index)) {
     const note = (part: Expression): boolean => {
       const parameters = isAlike(part, expression) ? parametersOf([part]) : [];
-      const fits = (values: Row): boolean => sameExpression(withValues(part, values), expression);
+      const fits: OpenIndex["fits"] = (values, context) =>
+        sameExpression(withValues(part, values, context), expression);
       if (parameters.length > 0) open.push({ parameters, fits });
       return false;
     };
@@ -81,6 +82,6 @@ function isAlike(part: Expression, indexed: Expression): boolean {
   return part.kind !== "call" || (indexed.kind === "call" && part.fn.name === indexed.fn.name);
 }
 
-function withValues(expression: Expression, values: Row): Expression {
-  return foldExpression(withParameterValues(expression, values), indexContext);
+function withValues(expression: Expression, values: Row, context: EvalContext): Expression {
+  return foldExpression(withParameterValues(expression, values), context);
 }

@@ -1,4 +1,4 @@
-import type { Expression, InList } from "#sql/bind/expression.ts";
+import type { Call, Expression, InList } from "#sql/bind/expression.ts";
 import { withoutWidening } from "#sql/bind/widening.ts";
 import type { Datum } from "#sql/types/datum.ts";
 import { conjunctsOf, isBundle } from "./conjuncts.ts";
@@ -69,6 +69,11 @@ export function selectivity(
       share *= one.negated ? 1 - nulls : nulls;
       continue;
     }
+    const excluded = shares?.hasValues === true ? excludedValues(one, parts) : undefined;
+    if (shares !== undefined && excluded !== undefined) {
+      share *= 1 - shares.nulls - listShare(excluded, shares, run);
+      continue;
+    }
     const comparisons = shares?.hasValues === true ? closeComparisons(one, parts) : [];
     if (shares === undefined || comparisons.length === 0) {
       share *= (shares && testedShare(one, shares, run)) ?? ofParts(one, columns, run);
@@ -90,6 +95,17 @@ function closeComparisons(condition: Expression, parts: KeyParts): readonly KeyC
   if (exact !== undefined) return [exact];
   const isBound = condition.kind === "call" && /^[<>]=?$/.test(condition.fn.name);
   return isBound ? impliedBounds(condition, parts) : [];
+}
+
+/** The list of `NOT IN` or `<> ALL`, in the type of its column. */
+function excludedValues(condition: Expression, parts: KeyParts): KeyComparison | undefined {
+  if (condition.kind === "in" && condition.negated) {
+    return keyComparison({ ...condition, negated: false }, parts);
+  }
+  if (condition.kind !== "arrayComparison" || condition.quantifier !== "all") return undefined;
+  if (condition.operator.name !== "<>") return undefined;
+  const operator = { ...condition.operator, name: "=" };
+  return keyComparison({ ...condition, operator, quantifier: "any" }, parts);
 }
 
 /** Of the range within all of these ends. Undefined if no pair of them is known. */
@@ -192,13 +208,7 @@ function testedShare(
   shares: ValueShares,
   run: KnownRun,
 ): number | undefined {
-  if (!shares.hasValues) return undefined;
-  if (condition.kind === "in" && condition.negated && slotOf(condition.arg) !== undefined) {
-    const isAlike = condition.arg.kind === "column";
-    const items = condition.items.map((item) => (isAlike ? knownValue(item, run) : undefined));
-    return 1 - shares.nulls - itemsShare(items, shares);
-  }
-  if (condition.kind !== "call") return undefined;
+  if (!shares.hasValues || condition.kind !== "call") return undefined;
   let isKnown = true;
   const test = (value: Datum): boolean => {
     const result = isKnown ? knownValue(condition, run, value) : undefined;
@@ -211,6 +221,15 @@ function testedShare(
 
 function ofParts(condition: Expression, columns: KnownColumns, run: KnownRun): number {
   if (condition.kind === "not") return 1 - selectivity(condition.arg, columns, run);
+  if (condition.kind === "booleanTest" && condition.negated) {
+    return 1 - selectivity({ ...condition, negated: false }, columns, run);
+  }
+  if (condition.kind === "distinct") {
+    const { left, right, equals: fn, negated, result } = condition;
+    const equality: Call = { kind: "call", fn, args: [left, right], syntax: "operator", result };
+    const share = selectivity(equality, columns, run);
+    return negated ? share : 1 - share;
+  }
   if (condition.kind !== "or") return guessOf(condition);
   const missed = condition.args.map((arg) => 1 - selectivity(arg, columns, run));
   return 1 - missed.reduce((all, one) => all * one, 1);

@@ -60,6 +60,31 @@ test("a parameter of the column's own width makes an index fit", async () => {
   expect(await query("EXPLAIN EXECUTE p (3)")).not.toContain("using part");
 });
 
+test("a label that is cast from a text finds its index, whatever it stands for by now", async () => {
+  await query(`CREATE TYPE stage AS ENUM ('new', 'done');
+    CREATE TABLE jobs (id int PRIMARY KEY, owner int, stage stage, note text);
+    CREATE INDEX waiting ON jobs (owner) WHERE stage = 'new';
+    INSERT INTO jobs VALUES (1, 1, 'new'), (2, 1, 'done');
+    PREPARE by_stage AS SELECT id, note FROM jobs WHERE owner = 1 AND stage = CAST($1::text AS stage)`);
+  const found = async (label: string) => [
+    (await query(`EXECUTE by_stage ('${label}')`)).split("\n")[1]?.[0],
+    (await query(`EXPLAIN EXECUTE by_stage ('${label}')`)).includes("using waiting"),
+  ];
+  expect([await found("new"), await found("done")]).toEqual([
+    ["1", true],
+    ["2", false],
+  ]);
+  await query(
+    "ALTER TYPE stage RENAME VALUE 'new' TO 'open'; ALTER TYPE stage RENAME VALUE 'done' TO 'new'",
+  );
+  expect([await found("new"), await found("open")]).toEqual([
+    ["2", false],
+    ["1", true],
+  ]);
+  expect(await query("EXECUTE by_stage ('done')")).toContain("ERROR: 22P02");
+  expect(await query("SELECT 'done'::text::stage FROM jobs WHERE id = 0")).not.toContain("ERROR");
+});
+
 test("the parameters of a conflict target choose its index in each run", async () => {
   await query(`CREATE TABLE mail (id serial PRIMARY KEY, address text, kind text, doc jsonb);
     CREATE UNIQUE INDEX ON mail (address) WHERE kind = 'home';

@@ -252,7 +252,7 @@ export class PlannedQuery {
     const context = { statistics: this.#statistics, evalContext: scope.context(), parameters };
     const variant =
       variantBySwitches(query.plan, switches, parameters, context.evalContext) ??
-      variantByIndexes(query.plan, indexes, parameters) ??
+      variantByIndexes(query.plan, indexes, parameters, context.evalContext) ??
       variantByPrefixes(query.plan, patternCalls, context) ??
       variantByLists(query.plan, lists, parameters);
     if (variant !== undefined) {

@@ -40,8 +40,9 @@ export function variantByIndexes(
   plan: QueryPlan,
   indexes: readonly OpenIndex[],
   values: Row,
+  context: EvalContext,
 ): Variant | undefined {
-  const numbers = indexes.flatMap((index) => (index.fits(values) ? index.parameters : []));
+  const numbers = indexes.flatMap((index) => (index.fits(values, context) ? index.parameters : []));
   if (numbers.length === 0) return undefined;
   const names = numbers.map((number) => nameOf(values[number - 1] ?? null));
   const name = names.includes(undefined) ? undefined : `values ${numbers.join()} ${names.join()}`;
