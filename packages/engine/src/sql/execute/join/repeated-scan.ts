@@ -97,7 +97,8 @@ function areAlike(types: readonly number[]): boolean {
 function unfiltered(plan: ScanPlan): ScanPlan {
   const all = { ...plan, filter: undefined, limitHint: undefined, skipping: undefined };
   const { kept } = plan;
-  return kept ? { ...all, indexId: kept.indexId, constraint: undefined, reverse: false } : all;
+  if (kept === undefined) return all;
+  return { ...all, indexId: kept.indexId, constraint: undefined, wide: undefined, reverse: false };
 }
 
 /** Of one scan in one run of its statement. */
