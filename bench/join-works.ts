@@ -18,6 +18,7 @@ const queries = {
     JOIN stays s ON s.id = (SELECT id FROM stays WHERE guest = g.id ORDER BY id DESC LIMIT 1) WHERE g.id <= 2000`,
   "a join of dates with timestamps": `SELECT count(s.id) FROM generate_series(timestamptz '2026-01-01', '2026-12-31', '1 day') at
     LEFT JOIN stays s ON s.arrival = at`,
+  "half of a table, by an index and a subquery": `SELECT sum(nights) FROM stays WHERE guest > (SELECT max(id) / 2 FROM guests)`,
   "14 tables, the one that ties them last": `SELECT count(*) FROM ${aliases.map((one) => `guests ${one}`).join(", ")}, reviews r
     WHERE ${aliases.map((one) => `${one}.id = r.author`).join(" AND ")}`,
 };
