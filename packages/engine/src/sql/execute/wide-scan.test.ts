@@ -56,6 +56,10 @@ test.each([
 test.each([
   ["few keys", `${sums} WHERE at > 4500 + ${tenant(9)}`],
   ["a rare value", `${sums} WHERE tenant = ${tenant(9)}`],
+  [
+    "a subquery that reads an outer row",
+    `SELECT (SELECT max(code) FROM events WHERE at > (SELECT max(id) FROM tenants WHERE id < t.id)) FROM tenants t WHERE id = 9`,
+  ],
   ["a bound that is null", `${sums} WHERE at > ${tenant(999)}`],
   ["the order of the index", `SELECT code FROM events WHERE at > ${tenant(9)} ORDER BY at`],
   [
@@ -80,6 +84,14 @@ test.each([
   ],
 ])("the index stays for %s", async (_name, text) => {
   expect(await wholeScans(text)).toBe(0);
+});
+
+test("the subquery of a bound runs once", async () => {
+  const plan = await query(`EXPLAIN ANALYZE ${sums} WHERE at > ${tenant(9)}`);
+  expect(plan).toContain("Whole Table Scans: 1");
+  expect(plan).toMatch(/using tenants_slug_key .* loops=1\)/);
+  await query(`CREATE SEQUENCE bounds; ${sums} WHERE at > (SELECT nextval('bounds')::int)`);
+  expect(await query("SELECT currval('bounds') AS n")).toBe(await query("SELECT 1 AS n"));
 });
 
 test("the keys and the rows that count are those of the transaction", async () => {

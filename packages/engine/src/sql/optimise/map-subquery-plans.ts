@@ -8,11 +8,17 @@ export function mapSubqueryPlans(
   plan: QueryPlan,
   map: (subquery: Subquery) => QueryPlan,
 ): QueryPlan {
+  // One that a node has twice, as in a bound and in a filter, stays one object, and so runs once.
+  let made: Map<Subquery, Subquery> | undefined;
   const mapExpression = (expression: Expression): Expression => {
     const mapped = mapChildren(expression, mapExpression);
     if (mapped.kind !== "subquery") return mapped;
     const inner = map(mapped);
-    return inner === mapped.plan ? mapped : { ...mapped, plan: inner };
+    if (inner === mapped.plan) return mapped;
+    const known = mapped.isCorrelated ? undefined : made?.get(mapped);
+    const subquery = known?.plan === inner ? known : { ...mapped, plan: inner };
+    (made ??= new Map()).set(mapped, subquery);
+    return subquery;
   };
   const own = mapOwnExpressions(plan, mapExpression);
   return mapInputs(own, (input) => mapSubqueryPlans(input, map));

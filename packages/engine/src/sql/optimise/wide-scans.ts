@@ -1,7 +1,9 @@
 import type { Expression } from "#sql/bind/expression.ts";
+import { someExpression } from "#sql/bind/expression-walk.ts";
 import { answersAlone } from "#sql/bind/pinned-columns.ts";
 import { mapOwnExpressions } from "#sql/bind/plan-walk.ts";
 import type { ScanPlan } from "#sql/bind/query-plan.ts";
+import { isVolatile } from "#sql/bind/volatility.ts";
 import { allOf, conjunctsOf } from "./conjuncts.ts";
 import { indexOf, isByWholeKeys } from "./estimate-keys.ts";
 import type { RowEstimator } from "./estimate-rows.ts";
@@ -34,8 +36,15 @@ export function withWideScan(
   if (rows * Math.min(1, ...shares) < entriesMin) return scan;
   const left = new Set(conjunctsOf(scan.filter));
   const answered = allOf(conditions.filter((one) => !left.has(one)));
-  if (answered && (isTooDeepToRepeat(answered) || sizeOf(answered) > partsMax)) return scan;
+  if (answered !== undefined && !mayRepeat(answered)) return scan;
   return { ...scan, wide: { entriesMin, answered } };
+}
+
+function mayRepeat(condition: Expression): boolean {
+  if (isTooDeepToRepeat(condition) || sizeOf(condition) > partsMax) return false;
+  // In a filter, a correlated subquery may run for each row of the table.
+  const isCorrelated = (one: Expression) => one.kind === "subquery" && one.isCorrelated;
+  return !isVolatile(condition) && !someExpression(condition, isCorrelated);
 }
 
 function fetchesSpans(scan: ScanPlan): boolean {
