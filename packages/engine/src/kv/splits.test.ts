@@ -2,6 +2,7 @@ import { describe, expect, test } from "vitest";
 import { assert } from "#base/assert.ts";
 import { compareBytes } from "#base/bytes.ts";
 import { firstSplitKey } from "#base/keys.ts";
+import { markRemoval } from "#range/replica-removal.ts";
 import { retryTransaction } from "./retry-transaction.ts";
 import { SimCluster } from "#testing/sim-cluster.ts";
 
@@ -99,6 +100,27 @@ describe("a split", () => {
         .sort((a, b) => compareBytes(a.start, b.start));
       spans.forEach((span, at) => expect(span.end).toEqual(spans[at + 1]?.start));
     }
+  });
+
+  test("has the left half counted anew on a node that the right one has left already", async () => {
+    const cluster = new SimCluster(13);
+    await cluster.bootstrap(3);
+    await cluster.time.run(write(cluster, 1, ["a", "m", "n", "o", "p", "q"], "1"));
+    const { stores, store } = cluster.node(3).running;
+    await cluster.time.run(store.flush());
+    const replicaId = stores.replica(1)?.replicaId ?? 0;
+    markRemoval(store, { rangeId: 2, replicaId, span: undefined });
+    const { right } = await split(cluster, 1, key("k"));
+    const isCounted = () => {
+      const own = store.statistics(1);
+      const leaders = cluster.node(1).running.store.statistics(1);
+      const isSplit = stores.replica(1)?.descriptor?.span.end !== undefined;
+      return (
+        isSplit && (own.isGuess ?? leaders.isGuess) !== true && own.liveKeys === leaders.liveKeys
+      );
+    };
+    expect(await cluster.time.runUntil(isCounted, 20_000)).toBe(true);
+    expect([right.rangeId, stores.replica(2)?.descriptor]).toEqual([2, undefined]);
   });
 
   test("reaches a node that was away: the left half first, then the right one", async () => {

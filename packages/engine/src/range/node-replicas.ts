@@ -539,6 +539,7 @@ export class NodeReplicas {
   #split(left: Replica, applied: Applied & { readonly kind: "split" }): void {
     const right = this.#replicas.split(left, applied);
     this.#host.changed(left);
+    this.#recount.add(right ? [left.rangeId, right.rangeId] : [left.rangeId]);
     if (right === undefined) return;
     // The right half is served only once a follower has applied the split, too.
     left.raft.announceCommit();
@@ -548,7 +549,6 @@ export class NodeReplicas {
     else this.#campaignSoon(right, startCampaignsMax);
     this.#schedule(right);
     this.#host.changed(right);
-    this.#recount.add([left.rangeId, right.rangeId]);
   }
 
   /** Makes everything applied so far durable. */

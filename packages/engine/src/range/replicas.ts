@@ -195,7 +195,11 @@ export class Replicas {
       this.#removals.has(rangeId) ||
       isRemoved(store, rangeId, self.replicaId) ||
       (known !== undefined && known.replicaId > self.replicaId);
-    if (isObsolete) return undefined;
+    if (isObsolete) {
+      // The left half still counts the keys of both, and has to be counted anew even after a crash.
+      store.setStatistics(left.rangeId, { ...store.statistics(left.rangeId), isGuess: true });
+      return undefined;
+    }
     store.apply({
       rangeId,
       appliedIndex: firstPosition.index,
