@@ -86,6 +86,11 @@ test.each([
   expect(await wholeScans(text)).toBe(0);
 });
 
+test("EXPLAIN tells of it in JSON, too", async () => {
+  const plan = await query(`EXPLAIN (ANALYZE, FORMAT JSON) ${sums} WHERE at > ${tenant(9)}`);
+  expect(plan).toContain('"Whole Table Scans": 1');
+});
+
 test("the subquery of a bound runs once", async () => {
   const plan = await query(`EXPLAIN ANALYZE ${sums} WHERE at > ${tenant(9)}`);
   expect(plan).toContain("Whole Table Scans: 1");

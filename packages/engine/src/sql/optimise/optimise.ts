@@ -41,7 +41,7 @@ import { unnestLaterals } from "./unnest-laterals.ts";
 import { unnestSubqueries } from "./unnest-subqueries.ts";
 
 export interface OptimiserContext extends EstimatorContext {
-  /** Constants are folded under this; only immutable functions are. */
+  /** Constants are folded under this; only immutable functions and casts to enums are. */
   readonly evalContext: EvalContext;
   /** Told of what depends on the values of parameters. */
   readonly listeners?: Omit<PathOptions, "wantsOneRow" | "readsAll"> | undefined;

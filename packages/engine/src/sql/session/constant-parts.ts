@@ -5,7 +5,7 @@ import { mapOwnExpressions } from "#sql/bind/plan-walk.ts";
 import type { QueryPlan } from "#sql/bind/query-plan.ts";
 import { asConstantArray, foldExpression, isShortArray } from "#sql/optimise/fold-constants.ts";
 import { visitNodes } from "#sql/plan/visit-nodes.ts";
-import { callSizesFor, evaluateIfQuick, shareOf } from "#sql/types/call-size.ts";
+import { quickValue } from "#sql/types/call-size.ts";
 import { SqlArray, type Datum, type Row } from "#sql/types/datum.ts";
 import type { EvalContext } from "#sql/types/function.ts";
 import { coefficientBytes, Numeric } from "#sql/types/numeric.ts";
@@ -102,7 +102,7 @@ class PartComputer {
     this.#context = context;
   }
 
-  /** Undefined if it would take long. */
+  /** Undefined if it would take long, or if a call fails. */
   valueOf(expression: Expression): Datum | undefined {
     if (expression.kind === "parameter") return this.#values[expression.index - 1] ?? null;
     if (expression.kind === "constant") return expression.value;
@@ -110,12 +110,7 @@ class PartComputer {
     const { fn } = expression;
     const args = expression.args.map((arg) => this.valueOf(arg));
     if (!args.every((arg) => arg !== undefined) || this.#size > sizeMax) return undefined;
-    if (fn.strict && args.includes(null)) return null;
-    const sizes = callSizesFor(fn, args);
-    const value =
-      sizes === undefined
-        ? fn.evaluate(args, this.#context)
-        : evaluateIfQuick(fn, args, shareOf(args, sizes), this.#context);
+    const value = quickValue(fn, args, this.#context);
     this.#size += value === undefined ? Infinity : sizeOf(value);
     return this.#size > sizeMax ? undefined : value;
   }
